@@ -3,6 +3,9 @@ import {
   asConveyorError,
   Code,
   ConveyorError,
+  hasCode,
+  invalidArgument,
+  notAccepted,
   quote,
 } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
@@ -20,13 +23,23 @@ import type {
   DeadLetter,
   DeadLetterFilter,
   DeadLetterStats,
+  KeepingBuffer,
   LetterHolder,
   MovedDeadLetters,
+  ReplayDeadLettersRequest,
+  ReplayJob,
   ReplayResult,
   SetAsideResult,
 } from "../proto/messages/dead_letters.ts";
 import { lettersService } from "../proto/services.ts";
 import { Client } from "./client.ts";
+import {
+  type ContentQuery,
+  exactAnswers,
+  idParts,
+  idsIn,
+} from "./letter_searches.ts";
+import { sumOfStats } from "./letter_sums.ts";
 import {
   type ReceivedRecord,
   type RecordInit,
@@ -35,7 +48,9 @@ import {
 } from "./records.ts";
 
 const { methods } = lettersService;
-const filterNames = optionNames<DeadLetterFilter>({
+const filterNames = optionNames<LetterSelection>({
+  where: true,
+  search: true,
   pipelineId: true,
   stageId: true,
   errorCode: true,
@@ -53,10 +68,26 @@ const unansweredReasons: Partial<Record<Code, string>> = {
     "there is no answer yet. If the record is in a call, it is set aside when that call fails. Ask again to learn the outcome",
 };
 
-/** A `DeadLetter` whose record has `json` and `text`. */
+/** Selects dead letters. All fields that are set must match. An empty list of `deadLetterIds` selects none. */
+export interface LetterSelection extends MessageInit<DeadLetterFilter> {
+  /** A CEL expression, such as `record.json.id == 7`. It must hold for the record, or for the source's record. */
+  readonly where?: string | undefined;
+  /** A part of the id, an error, the record or the source's record, in any case. */
+  readonly search?: string | undefined;
+}
+
+/** Options of the calls that take a `LetterSelection`. */
+export interface SelectOptions extends CallOptions {
+  /** Learns of dead letters that are left out because `where` has failed on them, and why it has for the first. */
+  readonly onUntested?: (count: number, reason: string) => void;
+}
+
+/** A `DeadLetter` whose records have `json` and `text`. */
 export interface ReceivedLetter extends DeadLetter {
   /** The record as it entered the stage that failed. If `omittedBytes` is set, only its id. */
   record?: ReceivedRecord | undefined;
+  /** The record as its source sent it, if a stage has changed it. */
+  sourceRecord?: ReceivedRecord | undefined;
 }
 
 /** A dead letter to store. */
@@ -67,7 +98,7 @@ export interface LetterInit<R = RecordInit>
 }
 
 /** Options of `DeadLetterClient.list`. */
-export interface ListLettersOptions extends CallOptions {
+export interface ListLettersOptions extends SelectOptions {
   /** Largest number of dead letters. @default all */
   readonly pageSize?: number;
   /** Only dead letters after this id. @default from the first */
@@ -84,6 +115,16 @@ export interface GetLetterOptions extends CallOptions {
 export interface ReplayOptions extends CallOptions {
   /** Sends the source's record through all stages again, instead of the failed record from its stage. @default false */
   readonly fromSource?: boolean;
+  /** Confirms a replay that may overwrite newer data at a sink. @default false */
+  readonly force?: boolean;
+}
+
+/** Options of `DeadLetterClient.discard`. */
+export interface DiscardOptions extends SelectOptions {
+  /** Confirms a selection without `deadLetterIds`. @default false */
+  readonly yes?: boolean;
+  /** Learns of a buffer with `keep` that can still have the records. It can come several times. */
+  readonly onBuffer?: (buffer: KeepingBuffer) => void;
 }
 
 /**
@@ -117,6 +158,10 @@ export class DeadLetterClient extends Client {
     "pageToken",
     "nodeId",
     "fromSource",
+    "force",
+    "yes",
+    "onUntested",
+    "onBuffer",
   ];
 
   /** Connects to a router. Rejects with Unavailable if it does not answer in time. */
@@ -129,30 +174,35 @@ export class DeadLetterClient extends Client {
   }
 
   /**
-   * The dead letters that `filter` selects, oldest first. If a record is too large for a message,
+   * The selected dead letters, oldest first. If a record is too large for a message,
    * its entry has only the id and `omittedBytes`. A replay sends it whole. After a reset by a proxy,
    * the list goes on behind its last entry.
    */
   list(
-    filter: MessageInit<DeadLetterFilter> = {},
-    { pageSize = 0, pageToken = "", ...call }: ListLettersOptions = {},
+    selection: LetterSelection = {},
+    { pageSize = 0, pageToken = "", ...options }: ListLettersOptions = {},
   ): AsyncIterable<ReceivedLetter> {
-    requireFilter(filter);
-    const { transport } = this, request = { filter, pageSize, pageToken };
+    requireSelection(selection);
+    const { transport } = this, page = { pageSize, pageToken };
+    const filters = (call: CallOptions) =>
+      this.#filters(selection, call, page.pageToken);
     let progressed = false;
     async function* rest(
       call: () => CallOptions,
     ): AsyncGenerator<ReceivedLetter> {
       progressed = false;
-      const letters = transport.stream(methods.list, onlyItem(request), call());
-      for await (const letter of letters) {
-        request.pageToken = letter.deadLetterId;
-        progressed = true;
-        yield received(letter);
-        if (pageSize > 0 && --request.pageSize === 0) return;
+      for await (const filter of filters(call())) {
+        const request = onlyItem({ filter, ...page });
+        const letters = transport.stream(methods.list, request, call());
+        for await (const letter of letters) {
+          page.pageToken = letter.deadLetterId;
+          progressed = true;
+          yield received(letter);
+          if (pageSize > 0 && --page.pageSize === 0) return;
+        }
       }
     }
-    return reopened(rest, call, () => ({ progressed, answered: false }));
+    return reopened(rest, options, () => ({ progressed, answered: false }));
   }
 
   /** One dead letter, with the record as it entered the stage that failed. */
@@ -170,25 +220,85 @@ export class DeadLetterClient extends Client {
   }
 
   /**
-   * Replays dead letters as fast as their stages take them, and yields the result of each. Leaving
-   * the loop stops the replay; records in flight still finish.
+   * Replays dead letters as fast as their stages take them, and yields the result of each. The replay is a job of
+   * the router, which begins with the loop, and goes on if you leave it. Without `force`, the loop throws
+   * `FailedPrecondition` before a replay that may overwrite newer data.
    */
   replay(
-    filter: MessageInit<DeadLetterFilter>,
-    { fromSource = false, ...call }: ReplayOptions = {},
+    selection: LetterSelection,
+    { fromSource = false, force = false, ...call }: ReplayOptions = {},
   ): AsyncIterable<ReplayResult> {
-    requireFilter(filter);
-    const request = onlyItem({ filter, fromSource });
+    requireSelection(selection, "replay");
+    const { where, search: text, ...filter } = selection;
+    if (filter.deadLetterIds?.length === 0) return nothing();
+    if (where || text) {
+      const foundBy = { filter, where, text };
+      return this.#replayFound({ foundBy, fromSource, force }, call);
+    }
+    const request = onlyItem({ filter, fromSource, force });
     return this.transport.stream(methods.replay, request, call);
   }
 
-  /** Deletes dead letters for good and resolves with their number. Those in a replay are kept. */
+  /** A router that does not know `foundBy` refuses the empty filter. The first answer of a search then names the cause. */
+  async *#replayFound(
+    request: MessageInit<ReplayDeadLettersRequest> & { foundBy: ContentQuery },
+    call: CallOptions,
+  ): AsyncGenerator<ReplayResult> {
+    const { transport } = this;
+    try {
+      yield* transport.stream(methods.replay, onlyItem(request), call);
+    } catch (error) {
+      if (!hasCode(error, Code.InvalidArgument)) throw error;
+      const { foundBy } = request;
+      const answers = transport.stream(methods.search, onlyItem(foundBy), call);
+      for await (const _ of exactAnswers(foundBy, answers)) break;
+      throw error;
+    }
+  }
+
+  /** The progress of the running replays that a router has started, and of the latest that have ended. */
+  async replays(
+    { nodeId, ...options }: GetLetterOptions = {},
+  ): Promise<readonly ReplayJob[]> {
+    const request = { filter: { nodeId } };
+    const answer = await this.call(methods.listReplays, request, options)
+      .catch(withoutJobs);
+    return answer?.jobs ?? [];
+  }
+
+  /** Lets a replay start no further dead letters. Resolves with undefined if the router does not have it. */
+  async cancelReplay(
+    replayId: string,
+    { nodeId, ...options }: GetLetterOptions = {},
+  ): Promise<ReplayJob | undefined> {
+    requiredString("replayId", replayId);
+    const request = { filter: { nodeId }, replayId };
+    const answer = await this.call(methods.cancelReplay, request, options)
+      .catch(withoutJobs);
+    return answer?.job;
+  }
+
+  /**
+   * Deletes dead letters for good and resolves with their number. Those in a replay are kept. A selection
+   * without `deadLetterIds` needs `yes`. Without it, the error has the number of dead letters.
+   */
   async discard(
-    filter: MessageInit<DeadLetterFilter>,
-    options?: CallOptions,
+    selection: LetterSelection,
+    { yes = false, ...options }: DiscardOptions = {},
   ): Promise<bigint> {
-    requireFilter(filter);
-    const { discarded } = await this.call(methods.discard, { filter }, options);
+    requireSelection(selection, "discard");
+    if (yes !== true && selection.deadLetterIds === undefined) {
+      const { count } = await this.stats(selection, options);
+      const rule =
+        `a discard by a filter needs { yes: true }. This filter selects ${count} dead letters`;
+      throw notAccepted("yes", rule);
+    }
+    let discarded = 0n;
+    for await (const filter of this.#filters(selection, options)) {
+      const answer = await this.call(methods.discard, { filter, yes }, options);
+      discarded += answer.discarded;
+      for (const buffer of answer.buffers) options.onBuffer?.(buffer);
+    }
     return discarded;
   }
 
@@ -247,22 +357,73 @@ export class DeadLetterClient extends Client {
 
   /** The number of dead letters by pipeline, stage and kind of failure. */
   async stats(
-    filter: MessageInit<DeadLetterFilter> = {},
-    options?: CallOptions,
+    selection: LetterSelection = {},
+    options: SelectOptions = {},
   ): Promise<DeadLetterStats> {
-    requireFilter(filter);
-    return await this.call(methods.stats, { filter }, options);
+    requireSelection(selection);
+    const parts: DeadLetterStats[] = [];
+    for await (const filter of this.#filters(selection, options)) {
+      parts.push(await this.call(methods.stats, { filter }, options));
+    }
+    return parts.length === 1 ? parts[0]! : sumOfStats(parts);
+  }
+
+  /** Filters that together select these dead letters after the id `after`, in ascending order. */
+  async *#filters(
+    { where, search: text, ...filter }: LetterSelection,
+    options: SelectOptions,
+    after = "",
+  ): AsyncGenerator<MessageInit<DeadLetterFilter>> {
+    if (filter.deadLetterIds?.length === 0) return;
+    if (!where && !text) return yield filter;
+    const request = { filter, where, text, after };
+    const answers = this.transport.stream(
+      methods.search,
+      onlyItem(request),
+      options,
+    );
+    for await (const found of exactAnswers(request, answers)) {
+      const { untested, untestedReason } = found;
+      if (untested > 0) options.onUntested?.(untested, untestedReason);
+      for (const deadLetterIds of idParts(idsIn(found))) {
+        yield { ...filter, deadLetterIds };
+      }
+    }
   }
 }
 
-/** With a misspelled field, a filter would select more dead letters. */
-function requireFilter(filter: MessageInit<DeadLetterFilter>): void {
-  refuseUnknownOptions("a filter", filter, filterNames);
+/** With a misspelled or empty field, a selection would take more dead letters. A change refuses an undefined one too. */
+function requireSelection(
+  selection: LetterSelection,
+  change?: "replay" | "discard",
+): void {
+  refuseUnknownOptions("a filter", selection, filterNames);
+  for (const name of ["where", "search"] as const) {
+    const value: unknown = selection[name];
+    if (value === undefined && !(change && name in selection)) continue;
+    if (typeof value === "string" && value.trim() !== "") continue;
+    throw invalidArgument(name, "must be a text that is not empty", value);
+  }
+  const ids: unknown = selection.deadLetterIds;
+  if (ids === undefined && !(change && "deadLetterIds" in selection)) return;
+  if (Array.isArray(ids)) return;
+  throw invalidArgument("deadLetterIds", "must be an array of ids", ids);
+}
+
+async function* nothing(): AsyncGenerator<never> {}
+
+/** A router that lacks the method has no jobs. */
+function withoutJobs(error: unknown): undefined {
+  if (!hasCode(error, Code.Unimplemented)) throw error;
 }
 
 function received(letter: DeadLetter): ReceivedLetter {
-  const { record } = letter;
-  return record ? { ...letter, record: withViews(record) } : letter;
+  const { record, sourceRecord } = letter;
+  return {
+    ...letter,
+    ...record && { record: withViews(record) },
+    ...sourceRecord && { sourceRecord: withViews(sourceRecord) },
+  };
 }
 
 /** The codec reports what is no dead letter. */

@@ -11,11 +11,16 @@ export const pushNoticeMs = 10_000;
 export const routerNoticeMs = 1_000;
 /** Connect timeout of `ctl`. A person waits for it, but a router may be restarting. */
 export const operatorConnectTimeoutMs = 3_000;
-/**
- * Largest file of pipelines. A larger one is refused, as reading takes some 40 times its size in
- * memory.
- */
+/** Largest file of pipelines, also with its aliases expanded. A larger one is refused. */
 export const pipelineFileBytesMax = 16 * 1024 * 1024;
+/**
+ * Tokens of a YAML file, and its values with the aliases expanded. A token is a sign, a space or a line end, and a
+ * scalar has two. Each takes up to 300 bytes of memory. A file with more is refused.
+ */
+export const yamlTokensMax = 1_000_000;
+/** Aliases and levels of a YAML file. A file with more is refused. */
+export const yamlAliasesMax = 10_000;
+export const yamlDepthMax = 500;
 
 /**
  * Refused records of a partition that a client remembers. With more, it no longer reports when all
@@ -149,3 +154,5 @@ export const copyConnectionsMax = 16;
 export const pushCloseMs = 4_000;
 /** A producer without `replays` knows this many of its latest records again. An older one fails as a used number. */
 export const settledRecordsKept = 65_536;
+/** Time between the lines in which `letters replay` shows its progress. */
+export const replayProgressMs = 10_000;

@@ -80,14 +80,18 @@ export type {
   PartitionOptions,
   Positions,
   RefusedRange,
+  ResetOptions,
 } from "./checkpoint_client.ts";
 export { DeadLetterClient } from "./dead_letter_client.ts";
 export type {
+  DiscardOptions,
   GetLetterOptions,
   LetterInit,
+  LetterSelection,
   ListLettersOptions,
   ReceivedLetter,
   ReplayOptions,
+  SelectOptions,
 } from "./dead_letter_client.ts";
 export { ReplayStatus } from "../proto/messages/dead_letters.ts";
 export type {
@@ -96,8 +100,10 @@ export type {
   DeadLetterFilter,
   DeadLetterStats,
   ExpiringDeadLetters,
+  KeepingBuffer,
   LetterHolder,
   MovedDeadLetters,
+  ReplayJob,
   ReplayResult,
   SetAsideResult,
 } from "../proto/messages/dead_letters.ts";
@@ -207,6 +213,7 @@ export {
 export type {
   AndCondition,
   BatchPolicy,
+  BufferFill,
   Condition,
   ConnectorConfig,
   DeadLetterPolicy,

@@ -18,7 +18,10 @@ import type { PushAck } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import { rangesOf, RefusedRecords } from "./refused_records.ts";
 import { type SentRecords, usedNumber } from "./sent_records.ts";
-import { isOfLargeBatch } from "../lib/records/flow/acks/rejection.ts";
+import {
+  isOfLargeBatch,
+  mayPassLater,
+} from "../lib/records/flow/acks/rejection.ts";
 
 /** Result of one pushed record. */
 export interface RecordOutcome {
@@ -125,6 +128,11 @@ export class PushLedger {
     return push?.records[push.states.indexOf(State.Unsent, push.from)];
   }
 
+  /** As `ProducerTraits.unanswered`. */
+  get unansweredRanges(): readonly RecordRange[] {
+    return this.#sent?.unansweredAmong(this.#unsettled()) ?? [];
+  }
+
   /** Adds records. Resolves with their results, in order. */
   add(
     records: readonly MessageInit<Record>[],
@@ -133,6 +141,7 @@ export class PushLedger {
     const { promise, resolve, reject } = Promise.withResolvers<
       readonly RecordOutcome[]
     >();
+    for (const record of records) this.#sent?.noteAdded(record);
     const push: Push = {
       number: this.#pushCount++,
       records,
@@ -155,6 +164,7 @@ export class PushLedger {
     for (const { partition = 0, sequenceNumber } of ids) {
       this.#refused.settled(partition, sequenceNumber!);
     }
+    for (const id of ids) this.#sent?.noteGivenUp(id);
     return new Promise((resolve, reject) => {
       this.#givenUp.add({ ranges, batchId: undefined, resolve, reject });
     });
@@ -170,16 +180,20 @@ export class PushLedger {
 
   /** Queues a report of refused records that no longer wait to be sent. */
   #saySettled(): void {
-    const ranges = this.#refused.report(this.#unanswered());
+    const ranges = this.#refused.report(this.#unsettledIds());
     if (ranges.length > 0) this.#givenUp.add({ ranges, batchId: undefined });
   }
 
-  *#unanswered(): Iterable<MessageInit<RecordId>> {
+  *#unsettled(): Iterable<MessageInit<Record>> {
     for (const { records, states } of this.#open.values()) {
-      for (const [at, { id }] of records.entries()) {
-        if (states[at] !== State.Settled) yield id!;
+      for (const [at, record] of records.entries()) {
+        if (states[at] !== State.Settled) yield record;
       }
     }
+  }
+
+  *#unsettledIds(): Iterable<MessageInit<RecordId>> {
+    for (const { id } of this.#unsettled()) yield id!;
   }
 
   /** Takes up to `max` records to send now. A record above `bytesMax` goes alone. Pushes share a batch up to `sharedMax` bytes. */
@@ -389,6 +403,7 @@ export class PushLedger {
       return true;
     }
     if (status !== AckStatus.Rejected) this.#sent?.noteSettled(record);
+    else if (mayPassLater(errorMessage)) this.#sent?.noteRefused(record);
     this.#end(push, place, status, errorMessage);
     return true;
   }

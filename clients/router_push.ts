@@ -13,12 +13,12 @@ const { methods } = pushService;
 export class RouterPush implements PushWire {
   readonly #sourceId: string;
   readonly #producerId: string;
-  readonly #traits: MessageInit<ProducerTraits>;
+  readonly #traits: () => MessageInit<ProducerTraits>;
 
   constructor(
     sourceId: string,
     producerId: string,
-    traits: MessageInit<ProducerTraits>,
+    traits: () => MessageInit<ProducerTraits>,
   ) {
     this.#sourceId = sourceId;
     this.#producerId = producerId;
@@ -43,7 +43,7 @@ export class RouterPush implements PushWire {
     // Sent in the first message of a stream only.
     let head: MessageInit<PushRequest> = {
       producerId: this.#producerId,
-      traits: this.#traits,
+      traits: this.#traits(),
     };
     for await (const { givenUp = [], ...batch } of batches) {
       yield { batch, givenUp, ...head };

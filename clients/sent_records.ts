@@ -4,11 +4,19 @@
  *
  * For example, a job numbers its rows from 1 in each run. The second run has not sent the rows of the first, so its
  * push fails. A push that is repeated after a timeout finds its records here.
+ *
+ * If a stream breaks before the ack, the record may have settled its number itself. The router then rules out other
+ * producers (`ProducerTraits.unanswered`), and this client rules out its own earlier records.
  */
 import { contentChecksum } from "../lib/base/content_checksum.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { Record } from "../proto/messages/common.ts";
+import type {
+  Record,
+  RecordId,
+  RecordRange,
+} from "../proto/messages/common.ts";
 import { settledRecordsKept } from "./limits.ts";
+import { keyOf } from "./unanswered_records.ts";
 
 type Sent = MessageInit<Record>;
 
@@ -25,12 +33,38 @@ export const usedNumber =
 export class SentRecords {
   readonly #freshPartition: number;
   readonly #unanswered = new WeakSet<Sent>();
+  /** The records whose number an earlier record of this client may have used, or passed. */
+  readonly #late = new WeakSet<Sent>();
+  /** The highest number in each partition. */
+  readonly #highest = new Map<number, bigint>();
+  /** Lower numbers that are still unused, because the router has refused their records. */
+  readonly #unused = new Set<string>();
   /** A ring with the fingerprints of the latest settled records. Only a duplicate searches it. */
   readonly #settled: number[] = [];
   #count = 0;
 
   constructor(freshPartition: number) {
     this.#freshPartition = freshPartition;
+  }
+
+  /** Call this for each record, in the order of the pushes. */
+  noteAdded(record: Sent): void {
+    if (this.#isFresh(record)) return;
+    const { partition = 0, sequenceNumber } = record.id!;
+    if (sequenceNumber! > (this.#highest.get(partition) ?? -1n)) {
+      this.#highest.set(partition, sequenceNumber!);
+    } else if (!this.#unused.delete(keyOf(record.id!))) this.#late.add(record);
+  }
+
+  /** The router has rejected the record, and keeps its number free. */
+  noteRefused(record: Sent): void {
+    if (this.#isFresh(record) || this.#late.has(record)) return;
+    const isFull = this.#unused.size >= settledRecordsKept;
+    if (!isFull) this.#unused.add(keyOf(record.id!));
+  }
+
+  noteGivenUp(id: MessageInit<RecordId>): void {
+    this.#unused.delete(keyOf(id));
   }
 
   /** The stream has ended before the record's ack. */
@@ -45,8 +79,27 @@ export class SentRecords {
 
   /** True if an earlier copy of the record can have settled its number. */
   mayBeRepeat(record: Sent): boolean {
-    return this.#isFresh(record) || this.#unanswered.has(record) ||
+    return this.#isFresh(record) || this.#mayHaveSettled(record) ||
       this.#settled.includes(fingerprintOf(record));
+  }
+
+  /** For each partition, the span of the numbers whose "duplicate" only the router can check. */
+  unansweredAmong(records: Iterable<Sent>): readonly RecordRange[] {
+    const ranges = new Map<number, RecordRange>();
+    for (const record of records) {
+      if (!this.#mayHaveSettled(record)) continue;
+      const { sourceId = "", partition = 0, sequenceNumber = 0n } = record.id!;
+      const range = ranges.get(partition) ??
+        { sourceId, partition, first: sequenceNumber, last: sequenceNumber };
+      if (sequenceNumber < range.first) range.first = sequenceNumber;
+      if (sequenceNumber > range.last) range.last = sequenceNumber;
+      ranges.set(partition, range);
+    }
+    return [...ranges.values()];
+  }
+
+  #mayHaveSettled(record: Sent): boolean {
+    return this.#unanswered.has(record) && !this.#late.has(record);
   }
 
   #isFresh({ id }: Sent): boolean {

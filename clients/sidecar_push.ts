@@ -22,14 +22,14 @@ export class SidecarPush implements PushWire {
   readonly #sourceId: string;
   readonly #pipelineId: string;
   readonly #producerId: string;
-  readonly #traits: MessageInit<ProducerTraits>;
+  readonly #traits: () => MessageInit<ProducerTraits>;
 
   /** An empty `pipelineId` selects every pipeline that takes the source. */
   constructor(
     sourceId: string,
     pipelineId: string,
     producerId: string,
-    traits: MessageInit<ProducerTraits>,
+    traits: () => MessageInit<ProducerTraits>,
   ) {
     this.#sourceId = sourceId;
     this.#pipelineId = pipelineId;
@@ -60,7 +60,7 @@ export class SidecarPush implements PushWire {
       },
     };
     // Sent with the first batch of a stream only.
-    let traits: MessageInit<ProducerTraits> | undefined = this.#traits;
+    let traits: MessageInit<ProducerTraits> | undefined = this.#traits();
     for await (const { givenUp = [], ...batch } of batches) {
       yield { batch, givenUp, traits };
       traits = undefined;

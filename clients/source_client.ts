@@ -139,7 +139,12 @@ export class SourceClient implements AsyncDisposable {
     refuseUnknownOptions("a producer", producer, ["replays"]);
     refuseUnknownOptions("a push to a sidecar", sidecar, ["pipelineId"]);
     const freshPartition = randomPartition();
-    const traits = { replays, freshPartition, findsNumbers: true };
+    const traits = () => ({
+      replays,
+      freshPartition,
+      findsNumbers: true,
+      unanswered: this.#ledger.unansweredRanges,
+    });
     const notice = noticeOf(sidecar ? "sidecar" : "router");
     this.#ledger = new PushLedger(
       sourceId,

@@ -26,8 +26,11 @@ const lineWidth = 80;
  * TypeScript.
  */
 const addedInputs: ReadonlySet<string> = new Set([
+  ".conveyor.common.ProducerTraits.unanswered",
   ".conveyor.sink.WriteOptions.acceptsNotTried",
   ".conveyor.router.CreatePipelineRequest.replaces",
+  ".conveyor.checkpoint.ResetSourceOffsetResponse.warnings",
+  ".conveyor.router.DeadLetter.onlySinks",
   ".conveyor.router.DeadLetter.sentTo",
   ".conveyor.router.DisablePipelineResponse.warnings",
   ".conveyor.router.FunctionConfig.hosts",

@@ -1124,9 +1124,15 @@ const commonRecordRange: MessageCodec = {
 
 const commonProducerTraits: MessageCodec = {
   lengthBytes: 1,
-  read(reader, _depth, earlier) {
+  read(reader, depth, earlier) {
     const message = earlier ??
-      { replays: false, resumed: false, rewinds: 0, findsNumbers: false };
+      {
+        replays: false,
+        resumed: false,
+        rewinds: 0,
+        findsNumbers: false,
+        unanswered: [],
+      };
     while (reader.pos < reader.end) {
       const start = reader.pos, tag = reader.tag();
       switch (tag) {
@@ -1145,6 +1151,11 @@ const commonProducerTraits: MessageCodec = {
         case 40:
           message.findsNumbers = reader.bool();
           break;
+        case 162:
+          (message.unanswered as unknown[]).push(
+            readNested(commonRecordRange, reader, depth),
+          );
+          break;
         default:
           readUnknown(reader, tag, start, message);
       }
@@ -1158,6 +1169,7 @@ const commonProducerTraits: MessageCodec = {
     writeBool(writer, 24, message.resumed);
     writeInteger(writer, 32, message.rewinds, "uint32");
     writeBool(writer, 40, message.findsNumbers);
+    writeMessages(writer, 162, message.unanswered, commonRecordRange);
     writeUnknown(writer, message[unknownFields]);
   },
 };

@@ -40,6 +40,8 @@ export class RecordView {
   hasIngestionTime = false;
   /** True only if each record has an idempotency key. Records in an unusual layout can make it false. */
   hasAllKeys = true;
+  /** True only if each record begins with its only id, which has less than 128 bytes and no idempotency key. */
+  hasBareIds = true;
   readonly ids: RecordIds = new RecordIds();
   recordTypes: string[] = [];
   /** RecordBatch.batch_id of the batch that was read last. */
@@ -73,7 +75,7 @@ export class RecordView {
     this.packed = true;
     this.tail = empty;
     this.hasIngestionTime = false;
-    this.hasAllKeys = true;
+    this.hasAllKeys = this.hasBareIds = true;
     this.#ranges = 0;
     this.ids.reset();
     this.#recordType.reset();
@@ -268,8 +270,9 @@ export class RecordView {
     try {
       while (reader.pos < reader.end) this.#readField(i);
       this.hasAllKeys &&= this.idempotencyKey(i).length > 0;
+      this.hasBareIds &&= hasBareId(this.#open(i));
     } catch (error) {
-      this.hasAllKeys = false;
+      this.hasAllKeys = this.hasBareIds = false;
       if (badTexts === undefined) throw error;
       badTexts.set(i, badTextField(error, this.#open(i), this.ids, i));
     }
@@ -280,7 +283,9 @@ export class RecordView {
     const reader = this.#within(pos, this.ends[i]!);
     try {
       // The field can be a second id, which replaces the idempotency key.
-      if (((this.bytes[pos]! & 0x7f) >> 3) === 1) this.hasAllKeys = false;
+      if (((this.bytes[pos]! & 0x7f) >> 3) === 1) {
+        this.hasAllKeys = this.hasBareIds = false;
+      }
       this.#readField(i);
       return reader.pos;
     } catch {
@@ -329,6 +334,16 @@ export class RecordView {
     this.ends = grown(this.ends, capacity);
     while (this.recordTypes.length < capacity) this.recordTypes.push("");
   }
+}
+
+/** As `RecordView.hasBareIds`, for one record. */
+function hasBareId(record: FieldReader): boolean {
+  const { pos, end } = record;
+  if (!record.next(0x0a) || record.pos !== pos + 2) return false;
+  record.end = record.valueEnd;
+  if (record.next(0x22)) return false;
+  record.end = end;
+  return !record.next(0x0a);
 }
 
 /** The last value with `tag`, as the last one counts if a field is repeated. */

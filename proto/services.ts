@@ -6,7 +6,10 @@ import type {
   FoundingMethods,
   RaftTransportMethods,
 } from "./messages/cluster.ts";
-import type { DeadLettersMethods } from "./messages/dead_letters.ts";
+import type {
+  DeadLettersMethods,
+  LetterSparesMethods,
+} from "./messages/dead_letters.ts";
 import type { HealthMethods } from "./messages/health.ts";
 import type { PipelineHistoryMethods } from "./messages/history.ts";
 import type { DashboardLinksMethods } from "./messages/dashboard_links.ts";
@@ -60,6 +63,9 @@ export const jointService = serviceOf<JointChangesMethods>(
 );
 export const lettersService = serviceOf<DeadLettersMethods>(
   "conveyor.router.DeadLetters",
+);
+export const sparesService = serviceOf<LetterSparesMethods>(
+  "conveyor.router.LetterSpares",
 );
 export const lookupService = serviceOf<LookupServiceMethods>(
   "conveyor.lookup.LookupService",

@@ -21,6 +21,7 @@ export interface RecordColumns {
   readonly recordTypes: string[];
   hasIngestionTime: boolean;
   hasAllKeys: boolean;
+  hasBareIds: boolean;
 }
 
 /** The loops read at most this many bytes after a record, so they stop near the end of a buffer. */
@@ -174,6 +175,7 @@ function readNumbers(
         (keyBytes < 0 || view.getUint16(pos) !== 0x2200 + keyBytes)
     ) break;
     if (keyBytes <= 0) columns.hasAllKeys = false;
+    if (pos !== idEnd) columns.hasBareIds = false;
     partitions[i] = partition;
     sequenceLows[i] = low;
     sequenceHighs[i] = high;

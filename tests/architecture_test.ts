@@ -62,7 +62,7 @@ const definitions =
 const connectorCode =
   /^lib\/(builtin\/|cutover\/(mysql\/|postgres\/|moves\.ts))/;
 /** These names of connectors are also plain words. They count only if code compares a name with them. */
-const plainNames = ["file", "generate", "http", "log", "stdout"];
+const plainNames = ["disk", "file", "generate", "http", "log", "stdout"];
 /** The texts outside of their folders that may name a connector, by the start of a path. */
 const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
   // Names in the metadata of records, which buffers and dead letters store.
@@ -72,6 +72,8 @@ const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
   ["clients/forms/short_forms.ts", /such as \{ kafka:/],
   // Mirrors store and send the types of columns by their names in PostgreSQL.
   ["lib/", /\/postgres_types\.ts"/],
+  // A refusal names the buffer that a cluster can use.
+  ["lib/plan/buffer_checks.ts", /the buffer "jetstream"/],
   // The name of a library.
   ["lib/pack/bundling.ts", /\|postgres\|/],
   // Other uses of a product or a protocol: Deno KV's file, the first bytes of a file, the router's own spans.

@@ -7,14 +7,16 @@ import { type Form, writeForm } from "./write_form.ts";
 
 const letterType = schema.lookupType("conveyor.router.DeadLetter");
 
-/** The record also has `payload_text` if its payload is text. */
+/** Each record also has `payload_text` if its payload is text. */
 export function letterForm(letter: DeadLetter): Form {
-  const form = writeForm(letterType, letter, true) as {
-    readonly [name: string]: Form;
-  };
-  const text = textOf(letter.record?.payload);
-  if (text === undefined) return form;
-  return { ...form, record: { ...form.record as object, payload_text: text } };
+  const form = writeForm(letterType, letter, true) as { [name: string]: Form };
+  const records = { record: letter.record, source_record: letter.sourceRecord };
+  for (const [name, record] of Object.entries(records)) {
+    const text = textOf(record?.payload);
+    if (text === undefined) continue;
+    form[name] = { ...form[name] as object, payload_text: text };
+  }
+  return form;
 }
 
 /**

@@ -30,15 +30,32 @@ export type Pipeline = {
     sink_service?: string | undefined;
     /** Largest number of dead letters of the pipeline in the built-in store; 0: the router's default. */
     max_records?: number | `\${${string}}` | undefined;
-    /** How long dead letters are kept; absent: the router's default. */
+    /** How long dead letters are kept; absent: until they are replayed or discarded. */
     max_age?: string | undefined;
     /** A sink connector that stores them, each as one JSON object; absent: none. */
     connector?: PipelineConnector | undefined;
+    /** Whether the connector also gets the record as its source sent it, before any stage masked it. */
+    include_source_record?: boolean | undefined;
   } | undefined;
   /** What to do with a record that matches no edge and no rule. */
   unrouted?: "filter" | "dead_letter" | undefined;
   /** A durable buffer between the sources and the other stages; absent: records are in memory only. */
   buffer?: {
+    /** Keeps the records of a pipeline on the disk of a single router. */
+    disk?: {
+      /** The size of the file. @default 1073741824 */
+      max_bytes?: number | `\${${string}}` | undefined;
+      /** How long a settled record stays, so that `offsets reset` can send it again. */
+      keep?: string | undefined;
+      /** Partitions for each source stage. With more, a stage with `parallelism` can spread the records without a key that come from several partitions. @default 1 */
+      partitions?: number | `\${${string}}` | undefined;
+      /** Adds the metadata `conveyor.source_id`, `conveyor.partition` and `conveyor.sequence`. @default false */
+      id_metadata?: boolean | undefined;
+      /** Sources wait, and the stages empty the buffer, even with `keep`. @default false */
+      drain?: boolean | undefined;
+      /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
+      on_gap?: "stop" | "continue" | undefined;
+    } | undefined;
     /** Keeps the records of a pipeline in a NATS JetStream stream. */
     jetstream?: {
       /** The `host:port` of each server. The connector dials no others. */
@@ -68,16 +85,18 @@ export type Pipeline = {
       replicas?: number | `\${${string}}` | undefined;
       /** The size of the stream. An update can raise it, but not lower it. @default 1073741824 */
       max_bytes?: number | `\${${string}}` | undefined;
+      /** How long a settled record stays, so that `offsets reset` can send it again. */
+      keep?: string | undefined;
       /** URLs of the monitoring ports. Unless they show `sync_interval: always`, `apply` and the log warn. */
       monitoring?: ReadonlyArray<string> | undefined;
       /** Adds the metadata `conveyor.source_id`, `conveyor.partition` and `conveyor.sequence`. @default false */
       id_metadata?: boolean | undefined;
-      /** Sources wait, and the stages empty the stream. @default false */
+      /** Sources wait, and the stages empty the buffer, even with `keep`. @default false */
       drain?: boolean | undefined;
       /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
       on_gap?: "stop" | "continue" | undefined;
     } | undefined;
-  } | undefined;
+  } | "disk" | undefined;
   /** The earlier id of a renamed pipeline. The pipeline keeps its state and its idempotency keys. */
   was?: string | undefined;
 };
@@ -114,7 +133,7 @@ export type PipelineStage = {
   }> | undefined;
   /** Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane, or "auto" for a stage with an address. Files can write "auto", which sets auto_parallelism. A number is that of the open calls. Without one, a lane can have several at a lookup or transform that states any_order. */
   parallelism?: number | `\${${string}}` | "auto" | undefined;
-  /** Settings for a transform, sent as transform_config. */
+  /** Settings for a transform, sent as transform_config. Texts can have ${env:NAME} and ${file:PATH}, which the router resolves. $${env:NAME} stands for that text itself. */
   config?: { [name: string]: string } | undefined;
   /** Settings of a lookup stage. */
   lookup?: {
@@ -183,6 +202,8 @@ export type PipelineStage = {
   rate?: number | `\${${string}}` | undefined;
   /** What happens to a record whose failure says neither that it is bad, nor that the server is away or busy. Absent: it waits, as with `block`. */
   on_error?: "dead_letter" | "block" | undefined;
+  /** Only routers set it, if `config` has references. Without it, a stored transform gets them as text. */
+  resolves_config?: boolean | undefined;
   /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
   connector?: PipelineConnector | undefined;
   /** A transform that the router hosts, or a source if it has "every" or "cron". */
@@ -571,7 +592,7 @@ export type PipelineConnector = {
     } | undefined;
     /** Only for `parquet`. Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Only for `parquet`. Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
+    /** Only for `parquet`. `true` refuses a record that would turn a column of the target into text. `false` lets each column become text. Default: refuses it if earlier values could change. */
     keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
@@ -579,7 +600,7 @@ export type PipelineConnector = {
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target, also at a router. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
   } | undefined;
   /** Makes records from a template. */
@@ -705,7 +726,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. It needs `format: raw`. */
@@ -823,7 +844,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. It needs `format: raw`. */
@@ -962,7 +983,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1130,7 +1151,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1275,7 +1296,7 @@ export type PipelineConnector = {
     create?: boolean | undefined;
     /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
+    /** `true` refuses a record that would turn a column of the target into text. `false` lets each column become text. Default: refuses it if earlier values could change. */
     keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
@@ -1291,7 +1312,7 @@ export type PipelineConnector = {
     unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target, also at a router. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** Keeps totals in the table, in place of the records. */
     aggregate?: {
@@ -1380,7 +1401,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1449,7 +1470,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1537,7 +1558,7 @@ export type PipelineConnector = {
     connections?: number | `\${${string}}` | undefined;
     /** The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Tables to leave out of the patterns in `tables` or `snapshot`. */
+    /** Tables to leave out of the patterns in `tables` or `snapshot`, and child tables or partitions whose changes cannot be read. */
     exclude?: ReadonlyArray<string> | undefined;
     /** Also copies the rows that the tables have, for a mirror. @default false */
     existing_rows?: boolean | undefined;
@@ -1642,7 +1663,7 @@ export type PipelineConnector = {
     create?: boolean | undefined;
     /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
+    /** `true` refuses a record that would turn a column of the target into text. `false` lets each column become text. Default: refuses it if earlier values could change. */
     keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
@@ -1660,7 +1681,7 @@ export type PipelineConnector = {
     remove_zero_bytes?: boolean | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target, also at a router. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** Keeps totals in the table, in place of the records. */
     aggregate?: {
@@ -1754,7 +1775,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1838,7 +1859,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of rules that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -2095,7 +2116,7 @@ export type PipelineConnector = {
     } | undefined;
     /** Only for `parquet`. Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Only for `parquet`. Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
+    /** Only for `parquet`. `true` refuses a record that would turn a column of the target into text. `false` lets each column become text. Default: refuses it if earlier values could change. */
     keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
@@ -2103,7 +2124,7 @@ export type PipelineConnector = {
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target, also at a router. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** A larger object is a multipart upload, with parts of this size. Default: none; 8 MiB for a merged file. */
     part_bytes?: number | `\${${string}}` | undefined;
@@ -2180,7 +2201,7 @@ export type PipelineConnector = {
     create?: boolean | undefined;
     /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
+    /** `true` refuses a record that would turn a column of the target into text. `false` lets each column become text. Default: refuses it if earlier values could change. */
     keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
@@ -2198,7 +2219,7 @@ export type PipelineConnector = {
     mixed_columns?: boolean | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target, also at a router. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** Keeps totals in the table, in place of the records. */
     aggregate?: {

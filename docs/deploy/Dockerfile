@@ -39,9 +39,9 @@ ENV CONVEYOR_GENERATE_ACCESS=true
 ENV DENO_NO_UPDATE_CHECK=1
 ENV DENO_V8_FLAGS=--max-semi-space-size=8,--no-incremental-marking-task,--concurrent-turbofan-max-threads=1
 
-# The image has no curl.
+# The image has no curl. The port has TLS unless that is waived, and the check sends no secret.
 HEALTHCHECK --start-period=60s --interval=5s \
-  CMD ["deno", "eval", "Deno.exit((await fetch('http://127.0.0.1:9464/readyz')).ok ? 0 : 1)"]
+  CMD ["deno", "eval", "--quiet", "--unsafely-ignore-certificate-errors=127.0.0.1", "const ask = (scheme) => fetch(scheme + '://127.0.0.1:9464/readyz'); Deno.exit((await ask('https').catch(() => ask('http'))).ok ? 0 : 1)"]
 
 # The entry point of the base image runs Deno with these arguments. Only functions and cutover need --allow-run,
 # and only cutover writes to /tmp.

@@ -1,6 +1,6 @@
 # A router whose pipeline sends a record a second through NATS into PostgreSQL. Needs Compose 2.23.1.
 #   docker compose -f docs/deploy/compose.yaml up
-# The dashboard is at http://127.0.0.1:9464/. This prints the token for its login:
+# The dashboard is at https://127.0.0.1:9464/, with a certificate of access/operator/ca.pem. This prints the token for its login:
 #   docker compose -f docs/deploy/compose.yaml exec router cat access/operator/token
 name: conveyor
 

@@ -1,5 +1,6 @@
 # Pods that serve the transform "model", beside the chart's release "conveyor". Needs Kubernetes 1.29.
 # The release needs the value `tokens.sidecar: true`, which creates the Secret "conveyor-sidecar-access".
+# If the release has no TLS, give the sidecar CONVEYOR_TLS=disabled, and its probes the scheme HTTP.
 # Set both images, and use the pods in a pipeline: { id: ask, transform: model, parallelism: auto }
 #   kubectl apply -f docs/deploy/sidecar-deployment.yaml
 apiVersion: apps/v1
@@ -66,15 +67,15 @@ spec:
             - { name: sidecar, containerPort: 9091 }
             - { name: sidecar-http, containerPort: 9464 }
           startupProbe:
-            httpGet: { path: /healthz, port: 9464 }
+            httpGet: { path: /healthz, port: 9464, scheme: HTTPS }
             periodSeconds: 1
             failureThreshold: 300
           livenessProbe:
-            httpGet: { path: /healthz, port: 9464 }
+            httpGet: { path: /healthz, port: 9464, scheme: HTTPS }
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /readyz, port: 9464 }
+            httpGet: { path: /readyz, port: 9464, scheme: HTTPS }
             periodSeconds: 2
             timeoutSeconds: 2
           resources:

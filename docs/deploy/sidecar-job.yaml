@@ -1,5 +1,6 @@
 # A pod that pushes records as the source "numbers", beside the chart's release "conveyor". Needs Kubernetes 1.29.
 # The release needs the value `tokens.sidecar: true`, which creates the two Secrets at the end.
+# If the release has no TLS, give the sidecar CONVEYOR_TLS=disabled, and its probes the scheme HTTP.
 # Set both images, and begin a pipeline with: { id: read, source: numbers }
 #   kubectl apply -f docs/deploy/sidecar-job.yaml
 apiVersion: batch/v1
@@ -65,15 +66,15 @@ spec:
             - { name: sidecar, containerPort: 9091 }
             - { name: sidecar-http, containerPort: 9464 }
           startupProbe: # your program starts once the sidecar takes records
-            httpGet: { path: /readyz, port: 9464 }
+            httpGet: { path: /readyz, port: 9464, scheme: HTTPS }
             periodSeconds: 1
             failureThreshold: 300
           livenessProbe:
-            httpGet: { path: /healthz, port: 9464 }
+            httpGet: { path: /healthz, port: 9464, scheme: HTTPS }
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /readyz, port: 9464 }
+            httpGet: { path: /readyz, port: 9464, scheme: HTTPS }
             periodSeconds: 2
             timeoutSeconds: 2
           resources:

@@ -1,5 +1,5 @@
 # Lets the Prometheus Operator scrape all sidecars of a namespace. Only a sidecar has the problems of the stages in its pod.
-# Add the labels that your Prometheus asks for, and put the token of a viewer into the Secret "conveyor-viewer".
+# Add the labels that your Prometheus asks for, and put the token of a viewer and ca.pem into the Secret "conveyor-viewer".
 #   kubectl apply -f docs/deploy/sidecar-monitor.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -11,5 +11,9 @@ spec:
     - port: sidecar-http
       # alerts.yaml takes each target of the job "conveyor" for a router.
       relabelings: [{ targetLabel: job, replacement: conveyor-sidecars }]
+      scheme: https # without TLS, remove this and tlsConfig
+      tlsConfig:
+        serverName: conveyor-sidecar
+        ca: { secret: { name: conveyor-viewer, key: ca.pem } }
       authorization:
         credentials: { name: conveyor-viewer, key: token }

@@ -1,6 +1,5 @@
 /** Finds the place of a field in the text of its file, also through aliases and merge keys. */
 import {
-  type Document,
   isAlias,
   isMap,
   isNode,
@@ -10,16 +9,16 @@ import {
   type YAMLMap,
 } from "yaml";
 import { fieldName } from "../../clients/forms/form_names.ts";
+import { aliasTarget } from "./yaml_bounds.ts";
 
 /** Largest depth of nested merge keys; deeper ones are ignored. */
 const mergesMax = 10;
 
 export class FormNodes {
-  readonly #document: Document.Parsed;
   readonly #root: Node | null;
 
-  constructor(document: Document.Parsed, root: unknown) {
-    this.#document = document;
+  /** `root` is a node of a document from `boundedYaml`. */
+  constructor(root: unknown) {
     this.#root = isNode(root) ? root : null;
   }
 
@@ -76,7 +75,7 @@ export class FormNodes {
   }
 
   #resolved(value: unknown): Node | null {
-    if (isAlias(value)) return value.resolve(this.#document) ?? null;
+    if (isAlias(value)) return aliasTarget(value) ?? null;
     return isNode(value) ? value : null;
   }
 }

@@ -17,7 +17,7 @@ import { processPermits } from "../base/permissions.ts";
 import { ownDeno, systemCodeOf, thisSystem } from "../base/platform.ts";
 import { denoAdvice } from "../base/systems.ts";
 import { unreadableType } from "../base/unreadable_type.ts";
-import { type Span, withLines } from "../function/bundle_lines.ts";
+import { type Span, withLines } from "../records/pipeline/bundle_lines.ts";
 import {
   functionBundleBytesMax,
   functionBundleMsMax,

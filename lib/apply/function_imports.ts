@@ -3,7 +3,7 @@
  * Finds the files and packages that a function imports, without a parser. A find in a comment costs
  * only a run of the bundler.
  */
-import { linesOf } from "../function/bundle_lines.ts";
+import { linesOf } from "../records/pipeline/bundle_lines.ts";
 
 /** The start of an import, its quote, and a file or a package. */
 const imports =

@@ -35,6 +35,7 @@ import { writeForm } from "../../clients/forms/write_form.ts";
 import { FormNodes } from "./form_nodes.ts";
 import { readForm } from "./read_form.ts";
 import type { RequireGrant } from "./setting_references.ts";
+import { boundedYaml, yamlValue } from "./yaml_bounds.ts";
 
 export const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 
@@ -149,18 +150,7 @@ function pipelinesIn(
   requireGrant: RequireGrant | undefined,
 ): FilePipeline[] {
   const lines = new LineCounter();
-  const documents = parseAllDocuments(withoutLoneCr(text), {
-    lineCounter: lines,
-    // Without it, integers above 2^53 would be rounded.
-    intAsBigInt: true,
-    // Without it, the key 1.0 would become "1".
-    stringKeys: true,
-    // Accepts "<<: *anchor", which other tools support.
-    merge: true,
-    // The library compares each key with all others, which takes too long. `checkKeys` replaces
-    // this.
-    uniqueKeys: false,
-  }) as Document.Parsed[];
+  const documents = documentsOf(file, text, lines);
   const pipelines = documents.flatMap((document) =>
     rootsOf(file, lines, document).map(({ nodes, form }) =>
       readPipeline(
@@ -178,6 +168,33 @@ function pipelinesIn(
   const refused = pipelines.filter((each) => each instanceof ConveyorError);
   if (refused.length > 0) throw joined(refused);
   return pipelines as FilePipeline[];
+}
+
+function documentsOf(
+  file: string,
+  text: string,
+  lines: LineCounter,
+): readonly Document.Parsed[] {
+  const options = {
+    lineCounter: lines,
+    // Without it, integers above 2^53 would be rounded.
+    intAsBigInt: true,
+    // Without it, the key 1.0 would become "1".
+    stringKeys: true,
+    // Accepts "<<: *anchor", which other tools support.
+    merge: true,
+    // The library compares each key with all others, which takes too long. `checkKeys` replaces
+    // this.
+    uniqueKeys: false,
+  };
+  try {
+    return boundedYaml(
+      withoutLoneCr(text),
+      (plain) => parseAllDocuments(plain, options) as Document.Parsed[],
+    );
+  } catch (error) {
+    throw unreadable(file, messageOf(error));
+  }
 }
 
 /**
@@ -238,10 +255,10 @@ function rootsOf(
   if (form === null) return [];
   const { contents } = document;
   if (!isSeq(contents)) {
-    return [{ nodes: new FormNodes(document, contents), form }];
+    return [{ nodes: new FormNodes(contents), form }];
   }
   return contents.items.map((node, at) => ({
-    nodes: new FormNodes(document, node),
+    nodes: new FormNodes(node),
     form: (form as unknown[])[at],
   }));
 }
@@ -281,9 +298,9 @@ interface ParsedPair {
 
 function formOf(file: string, document: Document.Parsed): unknown {
   try {
-    return document.toJS();
+    return yamlValue(document);
   } catch (error) {
-    // The alias has no anchor, or aliases expand to more than fits in memory.
+    // The alias has no anchor.
     throw unreadable(file, messageOf(error));
   }
 }

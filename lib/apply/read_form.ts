@@ -289,7 +289,7 @@ export const momentRule = 'must be a time such as "2026-11-30T13:45:00Z"';
 
 function unknownField(type: Type, name: string): string {
   const known = type.fields.map(({ name }) => fieldName(name)).filter((each) =>
-    each !== "shown_id"
+    each !== "shown_id" && each !== "resolves_config"
   );
   // Compares in snake_case, as the name may be in camelCase.
   const near = nearest(fieldName(name), known);

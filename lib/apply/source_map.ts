@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Reads the mappings of a source map, as ECMA-426 defines them. */
-import type { Span } from "../function/bundle_lines.ts";
+import type { Span } from "../records/pipeline/bundle_lines.ts";
 
 const digits =
   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";

@@ -43,6 +43,7 @@ export class LastingServer {
   readonly #parts: LastingServerParts;
   #latest: Started;
   #isShutDown = false;
+  #restarts = false;
 
   /** Throws if the first server cannot listen. */
   constructor(parts: LastingServerParts) {
@@ -59,6 +60,12 @@ export class LastingServer {
   async shutdown(): Promise<void> {
     this.#isShutDown = true;
     if (!this.#latest.run.hasFailed) await this.#latest.server.shutdown();
+  }
+
+  /** Cuts the open connections, and opens the port again at once, with a new server. */
+  restart(): void {
+    this.#restarts = true;
+    this.#latest.cut();
   }
 
   #start(lastPort: number | undefined): Started {
@@ -80,7 +87,8 @@ export class LastingServer {
     do {
       const { server, run, cut } = this.#latest;
       try {
-        return await server.finished;
+        await server.finished;
+        if (!this.#restarts) return;
       } catch (error) {
         status.failed(messageOf(error));
         run.hasFailed = true;
@@ -93,7 +101,8 @@ export class LastingServer {
   async #reopen(status: PortStatus): Promise<boolean> {
     const { signal } = this.#parts;
     for (;;) {
-      await pause(portLookMs, signal);
+      if (!this.#restarts) await pause(portLookMs, signal);
+      this.#restarts = false;
       if (signal.aborted) return false;
       try {
         // After `shutdown`, the port belongs to a successor.

@@ -12,6 +12,10 @@ export interface MemoryBounds {
   readonly limitBytes: number;
   /** Records in the flow. The ports of sources can hold as much again. */
   readonly bufferBytes: number;
+  /** One record. It has several copies at once on its way through a transform to two sinks. */
+  readonly recordBytes: number;
+  /** Connections of one gRPC port. Each takes about 60 KB with its first stream. */
+  readonly connections: number;
   /** Further records in the flow, if stuck sources hold those. */
   readonly reserveBytes: number;
   /** Pushed batches that wait for room in the flow, and gRPC messages that a server has not read. */
@@ -32,6 +36,8 @@ export function boundsWithin(limitBytes: number): MemoryBounds {
   return {
     limitBytes,
     bufferBytes,
+    recordBytes: Math.floor(bufferBytes / mib / 3) * mib,
+    connections: Math.ceil(4 * limitBytes / mib),
     reserveBytes: Math.max(16, Math.floor(spareMib / 5)) * mib,
     waitingBytes: bufferBytes / 4,
     heapMib: Math.max(64, spareMib),

@@ -14,6 +14,7 @@ export interface Problem {
   /** What has happened. The manual of `once` explains the kinds. */
   readonly kind?:
     | "became_text"
+    | "buffer_full"
     | "certificate"
     | "changed_values"
     | "dead_letter"
@@ -43,7 +44,6 @@ export interface Problem {
 export interface Omission {
   /** `hosting/stages/omission_kinds.ts` has the text and the advice of each. */
   readonly kind:
-    | "compressed_file"
     | "lost_buffer"
     | "new_query_columns"
     | "protobuf_field"

@@ -128,3 +128,17 @@ function replaced(message: string, found: Finding[]): string {
   }
   return result + message.slice(done);
 }
+
+/** Changes the error itself, because its class and its cause decide about the retry. */
+export function hideInError(
+  error: unknown,
+  hide: (text: string) => string,
+): unknown {
+  for (let each = error; each instanceof Error; each = each.cause) {
+    const message = hide(each.message);
+    if (message === each.message) continue;
+    each.message = message;
+    if (each.stack) each.stack = hide(each.stack);
+  }
+  return error;
+}

@@ -8,6 +8,7 @@ import {
 } from "../connector/definition.ts";
 import { withGapOption } from "../connector/source/gap_option.ts";
 import { clickhouse } from "./clickhouse/definition.ts";
+import { disk } from "./disk/definition.ts";
 import { elasticsearch } from "./elasticsearch/definition.ts";
 import { file } from "./file/definition.ts";
 import { pollingFunction } from "./function/definition.ts";
@@ -24,6 +25,7 @@ import { redis } from "./redis/definition.ts";
 import { s3 } from "./s3/definition.ts";
 import { sqlite } from "./sqlite/definition.ts";
 import { stdout } from "./stdout/definition.ts";
+import type { LogPlace } from "../connector/cursor/rewind.ts";
 
 /** The connectors that a stage can name. */
 export const connectors: readonly Connector[] = [
@@ -45,7 +47,9 @@ export const connectors: readonly Connector[] = [
 ].map(withGapOption);
 
 /** The connectors that `buffer` can name. */
-export const buffers: readonly BufferConnector[] = [withGapOption(jetstream)];
+export const buffers: readonly BufferConnector[] = [disk, jetstream].map(
+  withGapOption,
+);
 
 export const builtins: readonly Connector[] = [...connectors, ...buffers];
 
@@ -71,4 +75,9 @@ export function specOf(
 export function wordsOf(cursor: string): string | undefined {
   return [...builtins, pollingFunction]
     .map(({ source }) => source?.words?.(cursor)).find(Boolean);
+}
+
+/** As `wordsOf`, for the order of cursors. */
+export function placesOf(cursor: string): readonly LogPlace[] {
+  return builtins.flatMap(({ source }) => source?.places?.(cursor) ?? []);
 }

@@ -18,6 +18,10 @@ type Read = (key: string) => Promise<string>;
 /** Files that are renewed together. A bad file of another group must not delay the revocation of a token. */
 interface Group {
   readonly name: string;
+  /** The log's event if the server refuses the contents, and still uses a part of them. */
+  readonly partlyUsed?: string;
+  /** Tells the server why the files cannot be read. */
+  readonly ifUnread?: (reason: string) => Renewal;
   /** The keys of the settings that name the files. */
   readonly keys: readonly string[];
   readonly renewalOf: (config: Configuration, read: Read) => Promise<Renewal>;
@@ -32,6 +36,8 @@ const groups: readonly Group[] = [{
   },
 }, {
   name: "Tokens",
+  partlyUsed: "Tokens reloaded without their invalid lines",
+  ifUnread: (tokensUnread) => ({ tokensUnread }),
   keys: ["access.tokens_file"],
   renewalOf: async (_, read) => ({ tokens: await read("access.tokens_file") }),
 }, {
@@ -107,13 +113,16 @@ export class CredentialFiles implements Disposable {
       this.#seen.set(group, contents);
       if (!isDue && !isForced) continue;
       this.#tried.set(group, contents);
+      let read: Renewal | undefined;
       try {
-        renew(await renewal);
+        renew(read = await renewal);
         log.info(`${group.name} reloaded`);
       } catch (error) {
-        log.error(`${group.name} not reloaded: the old contents stay in use`, {
-          reason: messageOf(config.inOperatorsWords(error)),
-        });
+        const reason = messageOf(config.inOperatorsWords(error));
+        const unused =
+          `${group.name} not reloaded: the old contents stay in use`;
+        log.error((read && group.partlyUsed) ?? unused, { reason });
+        if (!read && group.ifUnread) renew(group.ifUnread(reason));
       }
     }
   }

@@ -6,6 +6,8 @@
 void (() => [
   import("../builtin/clickhouse/mirror/store.ts"),
   import("../builtin/clickhouse/sink.ts"),
+  import("../builtin/disk/sink.ts"),
+  import("../builtin/disk/source.ts"),
   import("../builtin/elasticsearch/mirror/store.ts"),
   import("../builtin/elasticsearch/sink.ts"),
   import("../builtin/file/event_rows.ts"),

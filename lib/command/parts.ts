@@ -41,6 +41,7 @@ export const parts = {
   "./init/init": () => import("./init/init.ts"),
   "./letters/letters": () => import("./letters/letters.ts"),
   "./letters/local_commands": () => import("./letters/local_commands.ts"),
+  "./letters/replays": () => import("./letters/replays.ts"),
   "./mirrors/cutover": () => import("./mirrors/cutover.ts"),
   "./mirrors/mirrors": () => import("./mirrors/mirrors.ts"),
   "./mirrors/verify": () => import("./mirrors/verify.ts"),

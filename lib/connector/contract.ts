@@ -26,7 +26,7 @@ import type { KeyOrigins, SinksBehind } from "./facts.ts";
 import type { Listener, RequestReport } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { TimeAnswer, TimeQuestion } from "./source/start_time.ts";
-import type { LagMeter } from "./lag.ts";
+import type { Cursors, LagMeter } from "./lag.ts";
 import type { InputShare } from "./source/input_share.ts";
 import type { TargetKeys } from "./target_keys.ts";
 import type { Unread } from "./input.ts";
@@ -48,6 +48,8 @@ export interface StageContext extends StageName {
   readonly dirs?: readonly string[] | undefined;
   /** Files and folders of the router that no grant covers. */
   readonly privatePaths?: readonly string[] | undefined;
+  /** The router's data directory, for the buffer on its disk. */
+  readonly dataDir?: string | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them, or to that of repeats. */
   countValues(kind: CountKind, count: number): void;
   /** Set under `once` and `peek`, which end with their input. */
@@ -70,6 +72,8 @@ export interface StageContext extends StageName {
   readonly sinksBehind?: () => Promise<SinksBehind>;
   /** For a sink with `aggregate`. An edit can change this answer too. */
   readonly keyOrigins?: () => Promise<KeyOrigins | undefined>;
+  /** For a sink whose table is missing. Has a text if a new table would lack the rows behind a cursor. */
+  readonly newTableRefusal?: () => Promise<string | undefined>;
 }
 
 export interface StageRun {
@@ -242,8 +246,12 @@ export interface Lifecycle<Options> {
     stage: StageContext,
     cursor: string | undefined,
   ): Promise<Unread | undefined>;
-  /** Describes the records that `remove` would destroy. `delete` then needs `--force`. */
-  holds?(options: Options, stage: StageContext): Promise<string | undefined>;
+  /** Describes the records that `remove` would destroy. `delete` then needs `--force`. A buffer with `keep` gets its reader's cursors. */
+  holds?(
+    options: Options,
+    stage: StageContext,
+    cursors?: Cursors,
+  ): Promise<string | undefined>;
   /**
    * Removes what the connector created, after its pipeline was deleted. Other routers may still be
    * closing their connections. Returns a warning if it leaves something on purpose.

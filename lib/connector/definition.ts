@@ -6,6 +6,7 @@ import type { Driver, OnGap, Role, StageName } from "./contract.ts";
 import type { Facts } from "./facts.ts";
 import type { Group } from "./option.ts";
 import type { Advice } from "../base/advice.ts";
+import type { PlacesOf } from "./cursor/rewind.ts";
 
 export interface Connector {
   /** The name in a pipeline file. */
@@ -43,6 +44,8 @@ export interface Spec<Options = unknown> {
   readonly loadMirror?: Spec<Options>["load"];
   /** Set for a sink that can keep totals. With `aggregate` it replaces `load`. */
   readonly loadAggregate?: Spec<Options>["load"];
+  /** For a source with a port: the options that it cannot change while the port is open. */
+  readonly portOptions?: readonly string[];
   /** Gets valid options. Their texts can have references to secrets. */
   facts(options: Options, stage: StageName): Facts;
   /**
@@ -50,11 +53,13 @@ export interface Spec<Options = unknown> {
    * Viewers may read these words, so they have no key of a row and no secret.
    */
   words?(cursor: string): string | undefined;
+  /** Set if its cursors have an order, so that `offsets reset --only` can tell settled records from new ones. */
+  readonly places?: PlacesOf;
   /** Why the records that were read keep their idempotency keys only with this cursor. Undefined if a reset keeps them too. */
   keysNeed?(cursor: string): string | undefined;
   /** What a source that fetches does at a gap by default. It gives the source the option `on_gap`. */
   readonly onGap?: OnGap;
-  /** True if all stages must share one Worker, because their driver orders their writes. */
+  /** True if all stages of both roles must share one Worker, because their driver orders their writes. */
   readonly oneWorker?: boolean;
   /** True if the driver starts child processes. With `--connector-hosts`, no other driver can. */
   readonly startsProcesses?: boolean;
@@ -62,16 +67,21 @@ export interface Spec<Options = unknown> {
 
 /** A connector that `buffer` can name. Its sink writes the buffer, and its source reads it. */
 export interface BufferConnector extends Connector {
-  /** The connector that a stage names to use the same servers. */
+  /** Says what a stage names instead. */
   readonly forStages: string;
   readonly source: Spec<BufferOptions>;
   readonly sink: Spec<BufferOptions>;
 }
 
-/** The options that every buffer has. */
+/** The options that the buffers share. */
 export interface BufferOptions {
-  readonly servers: readonly string[];
-  readonly stream: string;
+  /** These two say where a buffer in NATS is. */
+  readonly servers?: readonly string[];
+  readonly stream?: string;
+  readonly max_bytes: number;
+  /** In milliseconds. */
+  readonly keep: number;
+  readonly id_metadata: boolean;
   readonly partitions: number;
   readonly drain: boolean;
 }

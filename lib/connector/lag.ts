@@ -1,6 +1,7 @@
 /** The lag of a source: what its server has beyond the records that the pipeline has settled. */
 
 export type LagUnit =
+  | "records"
   | "messages"
   | "entries"
   | "batches"
@@ -23,6 +24,15 @@ export interface Distance {
   readonly amount: number;
   /** Grows by each unit that the server gets. The host finds the age of the lag with it. */
   readonly end: number;
+  readonly buffer?: Fill | undefined;
+}
+
+/** What a buffer holds, as in the message `BufferFill`. */
+export interface Fill {
+  readonly bytes: number;
+  readonly waitingBytes: number;
+  readonly capacityBytes: number;
+  readonly oldestMs: number | undefined;
 }
 
 export interface Lag {
@@ -33,4 +43,5 @@ export interface Lag {
   readonly ended?: string;
   /** Time since a measurement first saw the oldest part of the amount. */
   readonly ageMs: number;
+  readonly buffer?: Fill;
 }

@@ -4,11 +4,13 @@ import type { Record } from "../../proto/messages/common.ts";
 import type { Backlog } from "./backlog.ts";
 
 /** A source that receives records on a port. It runs on every router. */
-export interface Listener {
+export interface Listener<Port = unknown> {
   /** Lets requests that keep coming collect, which delays their answers. */
   readonly collects?: boolean;
-  /** Binds the port and resolves. The port stays open until `close`. */
-  listen(deliver: Deliver, backlog: Backlog): void | Promise<void>;
+  /** Binds the port and resolves. The port stays open until `close`. With `open`, it answers on that port instead. */
+  listen(deliver: Deliver, backlog: Backlog, open?: Port): void | Promise<void>;
+  /** The stage is edited. Returns the open port for the next listener. `close` then leaves it open. */
+  handOver(): Port;
   /** The file of a secret has changed. Takes the credentials and the certificate of `options`. Throws if it keeps any old ones. */
   renew?(options: unknown): void | Promise<void>;
   /** The router stops soon. Asks the senders to leave their open connections, and refuses nothing. It is called repeatedly. */

@@ -4,7 +4,8 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { CutoverResponse } from "../../proto/messages/router.ts";
-import { Code, type ConveyorError, hasCode } from "../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../base/errors.ts";
+import { mergedRelated } from "../base/related.ts";
 import type {
   Comparison,
   Difference,
@@ -177,7 +178,13 @@ export class SchemaRounds {
   async *#requireNoObstacle(comparison: Comparison): News {
     yield* this.#obstacles(comparison);
     if (comparison.obstacles.length > 0) {
-      throw this.#refusal("an operator must first mend the obstacles");
+      const { code, message } = this.#refusal(
+        "an operator must first mend the obstacles",
+      );
+      const related = comparison.obstacles.flatMap((it) => it.related ?? []);
+      throw new ConveyorError(code, message, {
+        related: mergedRelated(related),
+      });
     }
     if (comparison.omissions.length > 0 && !this.#isPartial) {
       throw this.#refusal(

@@ -47,6 +47,16 @@ export function asInsert(change: RowChange): Record {
   return withOperation(change.record, "insert", members);
 }
 
+/** For a delete: the insert of a row that has only the key. */
+export function asKeyInsert(change: RowChange): Record {
+  return asInsert({ ...change, row: change.oldKey });
+}
+
+/** For a delete: the same with its old row in `after` too. */
+export function asFilledDelete({ record, members, row }: RowChange): Record {
+  return withOperation(record, "delete", new Map(members).set("after", row));
+}
+
 /** It has only the key, because a function may hide the other columns. */
 export function asDelete({ record, members, oldKey }: RowChange): Record {
   const kept = new Map([...members].filter(([name]) => name === "table"))

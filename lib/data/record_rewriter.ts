@@ -9,7 +9,7 @@ import { FieldReader, varintSize } from "../../proto/field_reader.ts";
 import { type RecordRanges, withBytes } from "../../proto/record_join.ts";
 import { grown } from "../../proto/record_ids.ts";
 import { takeBytes } from "../base/byte_pool.ts";
-import { ByteWriter } from "./byte_writer.ts";
+import { ByteWriter, copyRange } from "./byte_writer.ts";
 import { spareOutputBytesMax } from "./limits.ts";
 
 /** RecordBatch.records */
@@ -20,6 +20,9 @@ const idTag = 0x0a;
 const keyTag = 0x22;
 /** RecordId.tag */
 const tagTag = 0xa0;
+/** The tag and the length of a field take two bytes, up to this size of its value. */
+const shortBytesMax = 127;
+const shortHeadBytes = 2;
 const none = new Uint8Array(0);
 
 /** Ranges of the fields that a record keeps. Neighbours become one range. */
@@ -79,7 +82,9 @@ export class RecordRewriter implements RecordRanges {
 
   /** Removes all records and reuses the buffer, as `batch()` returns a copy. */
   reset(): void {
-    if (this.bytes.length > spareOutputBytesMax) this.#out = new ByteWriter();
+    // A large batch is mostly followed by another, for which a new buffer would grow again.
+    const keptMax = Math.max(spareOutputBytesMax, 4 * this.length);
+    if (this.bytes.length > keptMax) this.#out = new ByteWriter();
     this.#out.length = this.count = 0;
   }
 
@@ -105,6 +110,26 @@ export class RecordRewriter implements RecordRanges {
     this.#out.range(key.view, 0, key.length);
     keptOutside.copy(reader.view, this.#out);
     this.#writeTail(records);
+  }
+
+  /** As `addWithKey`, for a view with `hasBareIds`. It need not read the record, which takes most of the time. */
+  addBareWithKey(from: RecordRanges, i: number, key: ByteWriter): void {
+    const { bytes, starts, ends, tail } = from;
+    const start = starts[i]!, end = ends[i]!;
+    const idEnd = start + shortHeadBytes + bytes[start + 1]!;
+    const addedBytes = shortHeadBytes + key.length;
+    const idBytes = bytes[start + 1]! + addedBytes;
+    if (idBytes > shortBytesMax) return this.addWithKey(from, i, key);
+    if (reader.buf !== bytes) reader.reset(bytes);
+    if (tailReader.buf !== tail) tailReader.reset(tail);
+    this.#open(end - start + addedBytes + tailReader.end);
+    const { view, length } = this.#out;
+    let at = copyRange(view, length, reader.view, start, idEnd);
+    view.setUint8(length + 1, idBytes);
+    view.setUint16(at, keyTag << 8 | key.length);
+    at = copyRange(view, at + shortHeadBytes, key.view, 0, key.length);
+    at = copyRange(view, at, reader.view, idEnd, end);
+    this.#out.length = copyRange(view, at, tailReader.view, 0, tailReader.end);
   }
 
   /** Adds record `i` of `from` with another source, partition and number, as serialized fields of RecordId. */

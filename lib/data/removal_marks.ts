@@ -12,3 +12,7 @@ export function removalOfType(recordType: string): Removal | undefined {
   if (recordType.endsWith(".delete")) return "delete";
   return recordType.endsWith(".truncate") ? "truncate" : undefined;
 }
+
+/** An update that changes a key removes the old key. It has both keys in these entries of its metadata, as JSON objects. */
+export const oldKeyEntry = "change.old_key";
+export const newKeyEntry = "change.new_key";

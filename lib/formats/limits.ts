@@ -32,7 +32,7 @@ export const strayNullsMax = 5;
 export const typedColumnsMax = 4_000;
 /** Levels of objects that `flatten` opens. */
 export const flatDepthMax = 32;
-/** Levels of brackets in the format `json`. A deeper value ends like one with broken syntax. */
+/** Levels of brackets in the formats `json` and `jsonl`. A deeper value ends like one with broken syntax. */
 export const jsonDepthMax = 100_000;
 /** Code units of a name that are compared with `records_at`. A longer name does not match. */
 export const jsonNameUnitsMax = 1_024;

@@ -8,7 +8,9 @@ import { JsonFlag, JsonParts, scanJson } from "../data/json_scan.ts";
 import { layoutDocumentBytesMax } from "../data/limits.ts";
 import { CsvParser } from "./csv_parser.ts";
 import type { Format, ReadOptions } from "./format.ts";
+import { isTooDeep } from "./json_depth.ts";
 import { withQuotedNonFinite } from "./json_non_finite.ts";
+import { jsonDepthMax } from "./limits.ts";
 import type { Line, LineParser, Refuse } from "./line.ts";
 import { LineSplitter } from "./line_splitter.ts";
 import type {
@@ -157,6 +159,9 @@ function addJson(
   const start = trimmedStart(text.view, text.start, text.end);
   const end = trimmedEnd(text.view, start, text.end);
   if (start === end) return;
+  if (isTooDeep(text.view, start, end)) {
+    return refuse(line, `must have at most ${jsonDepthMax} levels`);
+  }
   const { payload } = out, rowStart = payload.length;
   const { view, length } = payload.range(text.view, start, end);
   // The positions of a huge row would stay in memory.

@@ -71,7 +71,11 @@ export type Encode = (
 /** The functions throw InvalidSchema. */
 export interface MessageFormat {
   /** With `wanted`, the JSON has the form of that schema, and not of the writer's. */
-  decoder(schema: Schema, options: CodecOptions, wanted?: Schema): Decode;
+  decoder(
+    schema: Schema,
+    options: CodecOptions,
+    wanted?: Schema,
+  ): Decode | Promise<Decode>;
   encoder(schema: Schema, options: CodecOptions): Encode | Promise<Encode>;
   /** The fields that `encoder` takes at the top of a value. */
   columns(schema: Schema, options: CodecOptions): readonly SchemaColumn[];

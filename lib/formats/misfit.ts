@@ -26,5 +26,8 @@ export class Misfit extends Error {
   }
 }
 
+/** A message that its JSON Schema refuses. Only its sender can mend it. */
+export class InvalidJson extends Misfit {}
+
 /** A schema that no value can be read or written with. */
 export class InvalidSchema extends Error {}

@@ -7,6 +7,7 @@ import { ByteWriter } from "../data/byte_writer.ts";
 import { payloadJson, scanPayload } from "../data/field.ts";
 import { JsonFlag, JsonParts } from "../data/json_scan.ts";
 import { requireValue } from "../data/tombstone.ts";
+import { arrayHint } from "./array_hint.ts";
 import { CsvWriter } from "./csv_writer.ts";
 import type { Format, WriteOptions } from "./format.ts";
 
@@ -123,7 +124,9 @@ export function scanObject(
   if (flags & JsonFlag.Object) return flags;
   throw new ConveyorError(
     Code.InvalidArgument,
-    `The payload must be a JSON object, found ${quote(payloadJson(batch, i))}`,
+    `The payload must be a JSON object, found ${quote(payloadJson(batch, i))}${
+      arrayHint(batch, i)
+    }`,
   );
 }
 

@@ -56,6 +56,12 @@ interface Column {
 
 type Cells = readonly string[];
 
+/** The first column without a name, if it has several names on each side. */
+interface Gap {
+  readonly at: number;
+  readonly namesRepeat: boolean;
+}
+
 export class TableDoubts {
   /** The caller sets it at an empty row. */
   isAfterGap = false;
@@ -65,6 +71,9 @@ export class TableDoubts {
   readonly #names: Cells;
   readonly #named: number;
   readonly #columns: Column[];
+  readonly #gap: Gap | undefined;
+  /** The columns that each row so far has filled. A row is compared with these, as a sparse table has many others. */
+  #full: readonly number[];
   readonly #warned = new Set<string>();
   /** The rows below the header, until there are three. Undefined without a header, and after a restart. */
   #top: { readonly cells: Cells; readonly line: number }[] | undefined;
@@ -85,6 +94,8 @@ export class TableDoubts {
       sum: 0,
       largest: 0,
     }));
+    this.#gap = gapIn(names);
+    this.#full = [...names.keys()];
     if (isBelowHeader) this.#top = [];
   }
 
@@ -95,7 +106,7 @@ export class TableDoubts {
 
   /** True if each row so far has begun in the first column. */
   get hasKey(): boolean {
-    return this.#isFull(0);
+    return this.#full[0] === 0;
   }
 
   /** `hasSum` says that a formula adds up a column. */
@@ -110,10 +121,13 @@ export class TableDoubts {
     [this.isAfterGap, this.#wasAfterGap] = [false, isAfterGap];
     if (kind || this.#rows >= summedRowsMax) return;
     this.#rows++;
-    this.#columns.forEach((column, at) => {
-      const cell = cells[at] ?? "", amount = amountOf(cell);
+    this.#full = this.#full.filter((at) => cells[at]);
+    cells.forEach((cell, at) => {
+      const column = this.#columns[at];
+      if (!cell || !column) return;
+      const amount = amountOf(cell);
       if (isValue(cell)) column.values++;
-      else if (cell) column.words++;
+      else column.words++;
       column.sum += amount;
       column.largest = Math.max(column.largest, Math.abs(amount));
     });
@@ -127,9 +141,7 @@ export class TableDoubts {
   #kindOf(cells: Cells, isApart: boolean): keyof typeof messages | undefined {
     const filled = cells.filter(Boolean), first = filled[0]!;
     if (this.#rows === 0) return undefined;
-    const hasHole = this.#columns.some((_, at) =>
-      !cells[at] && this.#isFull(at)
-    );
+    const hasHole = this.#full.some((at) => !cells[at]);
     if (filled.some(isValue)) {
       const isTotal = totalLabel.test(first) ||
         !isValue(cells[0]!) && this.#hasSums(cells, hasHole);
@@ -152,8 +164,11 @@ export class TableDoubts {
   /** Small numbers often add up by chance, so they need a second sign. */
   #hasSums(cells: Cells, hasHole: boolean): boolean {
     const mayBeLate = !cells[0] || totalLabel.test(cells[0].split(" ")[0]!);
-    const sums = this.#columns.flatMap(({ sum, largest }, at) => {
-      const amount = amountOf(cells[at] ?? "");
+    const sums = cells.flatMap((cell, at) => {
+      const column = this.#columns[at];
+      if (!cell || !column) return [];
+      const { sum, largest } = column;
+      const amount = amountOf(cell);
       const isSum = this.#rows < summedRowsMax
         ? Math.abs(amount - sum) < 1e-6 * Math.abs(sum)
         : hasHole && mayBeLate && sum > 0 && amount > sum;
@@ -167,18 +182,12 @@ export class TableDoubts {
 
   /** Beside an empty column, the names repeat, or the table on one side has ended. */
   #hasTableBeside(cells: Cells): boolean {
-    const names = this.#names,
-      from = names.findIndex(Boolean),
-      gap = names.indexOf("", from);
-    const column = this.#columns[gap];
-    if (
-      !column || gap < from + 2 || cells[gap] ||
-      column.values + column.words > 0
-    ) return false;
-    const right = names.slice(gap).filter(Boolean);
-    return right.length > 1 &&
-      (right.some((name) => names.indexOf(name) < gap) ||
-        !cells.slice(0, gap).some(Boolean) || !cells.slice(gap).some(Boolean));
+    if (this.#gap === undefined) return false;
+    const { at, namesRepeat } = this.#gap;
+    const column = this.#columns[at]!;
+    if (cells[at] || column.values + column.words > 0) return false;
+    return namesRepeat || !cells.slice(0, at).some(Boolean) ||
+      !cells.slice(at).some(Boolean);
   }
 
   #checkTop(
@@ -209,11 +218,6 @@ export class TableDoubts {
     }
   }
 
-  #isFull(at: number): boolean {
-    const column = this.#columns[at];
-    return !!column && column.values + column.words === this.#rows;
-  }
-
   #hasOnlyValues(at: number): boolean {
     const column = this.#columns[at];
     return !!column && column.values > column.words * 2;
@@ -229,6 +233,15 @@ export class TableDoubts {
       line,
     }, guess(...title || (advice[kind] ?? [])));
   }
+}
+
+function gapIn(names: Cells): Gap | undefined {
+  const from = names.findIndex(Boolean);
+  const at = names.indexOf("", from);
+  const right = names.slice(at).filter(Boolean);
+  if (at < from + 2 || right.length < 2) return undefined;
+  const left = new Set(names.slice(0, at));
+  return { at, namesRepeat: right.some((name) => left.has(name)) };
 }
 
 export function isValue(cell: string): boolean {

@@ -112,11 +112,11 @@ export class FunctionProcess {
 
   /** Loads the code. If that fails, closes the process and rejects with InvalidArgument. */
   async load(): Promise<void> {
-    const { code, secrets, hidden } = this.#settings;
+    const { code, secrets, resolvedConfig, hidden } = this.#settings;
     const texts = [
       ...this.#kind.frames,
       code,
-      JSON.stringify({ secrets, hidden }),
+      JSON.stringify({ secrets, resolvedConfig, hidden }),
     ];
     const answer = await this.#exchange(
       texts.map((text) => new TextEncoder().encode(text)),

@@ -19,7 +19,11 @@ import { systemRandom } from "../base/random.ts";
 import { backoffMs } from "../base/retry.ts";
 import { resolveRetryPolicy } from "../base/retry_option.ts";
 import { systemScheduler } from "../base/scheduler.ts";
-import type { CallLimits, TransformPort } from "../records/flow/ports.ts";
+import type {
+  CallLimits,
+  ReadConfig,
+  TransformPort,
+} from "../records/flow/ports.ts";
 import type { Effect, FunctionSettings } from "../records/pipeline/types.ts";
 import { functionIdleMsMax, functionProcessesMax } from "./limits.ts";
 import { FunctionConsole } from "./function_console.ts";
@@ -50,6 +54,8 @@ export interface FunctionHost {
   readonly readSecrets?:
     | ((written: Readonly<Record<string, string>>) => Promise<FunctionSecrets>)
     | undefined;
+  /** The same for a `config` with references. */
+  readonly readConfig?: ReadConfig | undefined;
   /** A process without records for this long ends. @default 30 s */
   readonly idleMs?: number | undefined;
 }
@@ -70,6 +76,7 @@ export class HostedFunction implements TransformPort {
   readonly #idleMs: number;
   readonly #grants: FunctionHost["grants"];
   readonly #readSecrets: FunctionHost["readSecrets"];
+  readonly #readConfig: FunctionHost["readConfig"];
   #processes: FunctionProcess[] = [];
   /** Starts that failed in a row. Until `untilMs`, calls get `error` without a new start. */
   #failed: { count: number; untilMs: number; error: Error } | undefined;
@@ -85,10 +92,12 @@ export class HostedFunction implements TransformPort {
   constructor(
     name: string,
     settings: FunctionSettings,
-    { grants, readSecrets, idleMs = functionIdleMsMax }: FunctionHost = {},
+    { grants, readSecrets, readConfig, idleMs = functionIdleMsMax }:
+      FunctionHost = {},
   ) {
     this.#grants = grants;
     this.#readSecrets = readSecrets;
+    this.#readConfig = readConfig;
     this.#idleMs = idleMs;
     this.#name = name;
     this.#settings = settings;
@@ -282,11 +291,10 @@ export class HostedFunction implements TransformPort {
     const { NetworkProcess } = this.#settings.network
       ? await import("./network_process.ts")
       : {};
-    const { secrets } = this.#settings;
     const settings = {
       ...this.#settings,
       haltsAtError: haltsAtError(this.#settings),
-      ...secrets && await this.#readSecrets?.(secrets),
+      ...await this.#values(),
     };
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
     try {
@@ -310,6 +318,14 @@ export class HostedFunction implements TransformPort {
         { cause },
       );
     }
+  }
+
+  async #values(): Promise<FunctionSecrets> {
+    const { secrets, config } = this.#settings;
+    const read = secrets && await this.#readSecrets?.(secrets);
+    const values = config && await this.#readConfig?.(config);
+    const hidden = [...read?.hidden ?? [], ...values?.hidden ?? []];
+    return { ...read, resolvedConfig: values?.config, hidden };
   }
 
   #granted(): NetworkSetup {

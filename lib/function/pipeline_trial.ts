@@ -59,7 +59,8 @@ export type TrialEvent =
     }
   );
 
-export interface TrialOptions extends Pick<FunctionHost, "readSecrets"> {
+export interface TrialOptions
+  extends Pick<FunctionHost, "readSecrets" | "readConfig"> {
   /** Returns the port that answers for a transform or a lookup. The caller closes the port. */
   readonly standIn?: (stage: CompiledStage) => TransformPort | undefined;
   /** Finds the services of the stages with an address that have no stand-in. The trial closes it. */
@@ -82,7 +83,10 @@ export class PipelineTrial implements AsyncDisposable {
   readonly #events: TrialEvent[] = [];
   readonly #addresses: TrialAddresses | undefined;
 
-  private constructor(pipeline: CompiledPipeline, { addresses }: TrialOptions) {
+  private constructor(
+    pipeline: CompiledPipeline,
+    { addresses, readConfig }: TrialOptions,
+  ) {
     this.#addresses = addresses;
     if (addresses) addresses.onChange = () => this.#flow.servicesChanged();
     this.#pipeline = pipeline;
@@ -109,6 +113,7 @@ export class PipelineTrial implements AsyncDisposable {
         },
       },
       offsets: { committed: () => undefined, commit: () => Promise.resolve() },
+      readConfig,
       release: () => {},
       warn: () => {},
     });
@@ -155,7 +160,7 @@ export class PipelineTrial implements AsyncDisposable {
   /** Gives the stage its port. With one lane and no linger, a trial is quick and has one order. */
   #serve(
     given: CompiledStage,
-    { standIn, readSecrets }: TrialOptions,
+    options: TrialOptions,
   ): CompiledStage {
     const batch = { ...given.batch, lingerMs: 0 };
     const lanes = {
@@ -168,25 +173,26 @@ export class PipelineTrial implements AsyncDisposable {
     if (stage.kind === "source" || isDedupe) return stage;
     const port = stage.kind === "sink"
       ? this.#sink(stage.id)
-      : standIn?.(given) ?? this.#function(stage, readSecrets);
+      : options.standIn?.(given) ?? this.#function(stage, options);
     if (!port && stage.selector.address && this.#addresses) {
       return { ...stage, rate: given.rate };
     }
     this.#ports.set(stage.id, port ?? unchanged);
     if (port) return stage;
     this.skippedStages.push(stage.id);
-    const { hosted: _, ...selector } = stage.selector;
+    const { hosted: _, config: _config, ...selector } = stage.selector;
     return { ...stage, kind: "transform", config: {}, selector };
   }
 
   #function(
     { id, selector: { hosted } }: CompiledStage,
-    readSecrets: TrialOptions["readSecrets"],
+    { readSecrets, readConfig }: TrialOptions,
   ) {
     if (hosted?.kind !== "function") return undefined;
     const loaded = new HostedFunction(`${this.#pipeline.id}/${id}`, hosted, {
       grants: ownGrants,
       readSecrets,
+      readConfig,
     });
     this.#functions.push(loaded);
     return loaded;

@@ -90,3 +90,9 @@ export const refusalsRenewMs = 3_600_000;
 export const senderProgramsMax = 8;
 /** Age from which a pipeline counts as in use, because a stored pipeline can lack the note of its accepted requests. */
 export const presumedInUseMs = 24 * 3_600_000;
+
+/** How long `apply` waits for the port of a source, and how long if the source has failed to listen. */
+export const portWaitMs = 7_000;
+export const portBusyWaitMs = 2_000;
+/** The pause between two looks at that port. */
+export const portLookPauseMs = 10;

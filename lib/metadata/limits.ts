@@ -169,6 +169,8 @@ export const kvValueBytesMax = 60_000;
 export const kvCommitBytesMax = 780_000;
 export const kvCommitMutationsMax = 900;
 export const kvKeyBytes = 64;
+/** Values of a page that are decoded in one turn of the event loop. */
+export const kvPageValuesAtOnce = 125;
 /** Size of a log block with several entries. A larger entry takes several values. */
 export const logBlockBytesMax = kvValueBytesMax;
 /**
@@ -265,6 +267,3 @@ export const historyYieldElections = 3;
 export const historyAlertElections = 15;
 /** Election timeouts for which candidates wait for a peer that has come with more committed entries. */
 export const longerLogElections = 5;
-
-/** A router without tokens proves its membership with these lease ids. The callee needs to know only one of them. */
-export const proofIdsMax = 8;

@@ -40,3 +40,15 @@ export interface StoredWait
   readonly origin: string;
   readonly position: string;
 }
+
+/** A text of a stage's memory without secrets. The status shows a report, which can quote the error of a server. */
+export function hiddenMemory(
+  name: string,
+  text: string,
+  hide: (text: string) => string,
+): string {
+  if (name !== reportName && name !== waitsName) return text;
+  return JSON.stringify(
+    JSON.parse(text, (key, value) => key === "waitsFor" ? hide(value) : value),
+  );
+}

@@ -1,5 +1,7 @@
 /** Decides which places of a target a mirror may write. `apply` and the running stage share the rules. */
+import { Code, ConveyorError } from "../base/errors.ts";
 import type { SourceTables, TableName } from "../connector/contract.ts";
+import { claimRelated } from "./claim_words.ts";
 import type { MirrorSession } from "./session.ts";
 import { mirrorStop, tableLabel } from "./stops.ts";
 import type { MirrorTarget, TableCopy } from "./target.ts";
@@ -46,12 +48,14 @@ export async function checkMirror(
 
 /** Throws unless the mirror owns the place, or may take it. */
 export async function requireOwnable(
-  { replacesRows }: MirrorSession,
+  { name, replacesRows }: MirrorSession,
   copy: TableCopy,
 ): Promise<void> {
   const refusal = copy.otherOwner ??
     (replacesRows ? undefined : await copy.foreignRows());
-  if (refusal) throw mirrorStop(refusal);
+  if (!refusal) return;
+  const related = claimRelated(name, copy.claimedBy);
+  throw new ConveyorError(Code.FailedPrecondition, refusal, { related });
 }
 
 export function sharedCopy(

@@ -9,7 +9,11 @@ export const startOver =
 
 /** The error that stops a mirror, and that makes `apply` refuse it. */
 export function mirrorStop(message: string, cause?: unknown): ConveyorError {
-  return new ConveyorError(Code.FailedPrecondition, message, { cause });
+  const related = cause instanceof ConveyorError ? cause.related : [];
+  return new ConveyorError(Code.FailedPrecondition, message, {
+    cause,
+    related,
+  });
 }
 
 /** `reason` ends with the way out. */

@@ -84,6 +84,8 @@ export interface TableCopy {
   readonly isOwn: boolean;
   /** The message for a place that belongs to another mirror or table. */
   readonly otherOwner: string | undefined;
+  /** The mirror that has claimed the place, as `pipeline/stage`, if the target knows that. */
+  readonly claimedBy?: string | undefined;
   /**
    * For a place that skips records by positions of its own: the highest one of this origin, or an empty text. At the
    * notice of a table, any position since the last gap of the source will do.

@@ -32,49 +32,74 @@ export interface HttpContent {
   readonly pages?: (request: Request) => Promise<Response | undefined>;
 }
 
+/** A certificate and its private key, as PEM. */
+export interface HttpTls {
+  readonly cert: string;
+  readonly key: string;
+}
+
+export interface HttpPortOptions {
+  /** The name of the option with the address, for errors. @default "address" */
+  readonly option?: string;
+  /** They are bound in place of the address, and must include it. @default the address */
+  readonly sockets?: readonly string[] | undefined;
+  /** @default plain HTTP */
+  readonly tls?: HttpTls | undefined;
+}
+
 /** A running HTTP server. */
 export class HttpServer implements AsyncDisposable {
-  /** The address in the form `host:port`. */
-  readonly address: string;
-  readonly #servers: readonly LastingServer[];
-  readonly #closing: AbortController;
+  readonly #servers: LastingServer[] = [];
+  readonly #closing = new AbortController();
+  readonly #givenAddress: string;
+  #tls: HttpTls | undefined;
 
-  private constructor(
-    servers: readonly LastingServer[],
-    address: string,
-    closing: AbortController,
-  ) {
-    this.#closing = closing;
-    this.#servers = servers;
-    this.address = address;
+  private constructor(address: string, tls: HttpTls | undefined) {
+    this.#givenAddress = address;
+    this.#tls = tls;
   }
 
   /**
-   * Listens on `address`, in the form `host:port`. Port 0 selects a free port. `option` is the name
-   * of the option with this address, for errors. Throws Unavailable if the address is in use, and
-   * InvalidArgument if it is malformed. `sockets` are bound in place of `address`, and must include it.
+   * Listens on `address`, in the form `host:port`. Port 0 selects a free port. Throws Unavailable if the address is
+   * in use, and InvalidArgument if it is malformed.
    */
   static async listen(
     address: string,
     content: HttpContent,
-    option = "address",
-    sockets: readonly string[] = [address],
+    { option = "address", sockets = [address], tls }: HttpPortOptions = {},
   ): Promise<HttpServer> {
     formOption(option, address, tcpListenForm);
-    const closing = new AbortController();
-    const { signal } = closing;
-    const servers: LastingServer[] = [];
+    const server = new HttpServer(address, tls);
+    const { signal } = server.#closing;
     try {
       for (const socket of sockets) {
-        const serve = (run: ServerRun) => serveAt(socket, run, content);
-        servers.push(new LastingServer({ address, log, signal, serve }));
+        const serve = (run: ServerRun) =>
+          serveAt(socket, run, content, server.#tls);
+        server.#servers.push(
+          new LastingServer({ address, log, signal, serve }),
+        );
       }
     } catch (cause) {
-      await new HttpServer(servers, address, closing).close();
+      await server.close();
       throw bindError(option, address, cause);
     }
-    const bound = address.replace(/\d+$/, String(servers[0]!.addr.port));
-    return new HttpServer(servers, bound, closing);
+    return server;
+  }
+
+  /** The address in the form `host:port`. */
+  get address(): string {
+    return this.#givenAddress.replace(/\d+$/, `${this.#servers[0]!.addr.port}`);
+  }
+
+  get scheme(): "http" | "https" {
+    return this.#tls ? "https" : "http";
+  }
+
+  /** A server of the runtime cannot change its certificate, so this cuts the open connections. A plain port stays plain. */
+  renewTls(tls: HttpTls): void {
+    if (this.#tls === undefined || this.#tls.cert === tls.cert) return;
+    this.#tls = tls;
+    for (const server of this.#servers) server.restart();
   }
 
   /** Stops the server and closes its connections, as a live stream never ends by itself. Idempotent. */
@@ -92,11 +117,13 @@ function serveAt(
   socket: string,
   { signal, lastPort }: ServerRun,
   content: HttpContent,
+  tls: HttpTls | undefined,
 ): Deno.HttpServer<Deno.NetAddr> {
   return Deno.serve(
     {
       hostname: bareHost(hostIn(socket)),
       port: lastPort ?? Number(socket.split(":").at(-1)),
+      ...tls && { cert: tls.cert, key: tls.key },
       signal,
       onListen: () => {},
     },
@@ -106,39 +133,31 @@ function serveAt(
 }
 
 function answer(request: Request, content: HttpContent): Response {
-  if (request.method !== "GET" && request.method !== "HEAD") {
-    return text(405, "Only GET is supported\n");
-  }
   const { pathname } = new URL(request.url);
-  switch (pathname) {
-    case "/metrics":
-      return metricsFor(request, content);
-    case "/healthz":
-      return text(200, "alive\n");
-    case "/readyz": {
-      const reason = content.unready() ?? portOutage();
-      return reason === undefined
-        ? text(200, "ready\n")
-        : text(503, `${reason}\n`);
-    }
-    default:
-      return text(404, "Not found. Available: /metrics, /healthz, /readyz\n");
-  }
-}
-
-function metricsFor(request: Request, content: HttpContent): Response {
+  const isRead = request.method === "GET" || request.method === "HEAD";
+  if (isRead && pathname === "/healthz") return text(200, "alive\n");
+  if (isRead && pathname === "/readyz") return readiness(content);
   const authorization = request.headers.get("authorization") ?? undefined;
   const refusal = content.access?.metricsRefusal(authorization);
-  if (refusal === undefined) {
-    const isShown = content.access?.metricsFilter?.(authorization);
-    return new Response(exposition(content.metrics, isShown), {
-      headers: { "content-type": expositionType },
-    });
+  if (refusal !== undefined) {
+    const status = authorization === undefined ? 401 : 403;
+    const response = text(status, `Cannot read the metrics: ${refusal}\n`);
+    response.headers.set("www-authenticate", "Bearer");
+    return response;
   }
-  const status = authorization === undefined ? 401 : 403;
-  const response = text(status, `Cannot read the metrics: ${refusal}\n`);
-  response.headers.set("www-authenticate", "Bearer");
-  return response;
+  if (!isRead) return text(405, "Only GET is supported\n");
+  if (pathname !== "/metrics") {
+    return text(404, "Not found. Available: /metrics, /healthz, /readyz\n");
+  }
+  const isShown = content.access?.metricsFilter?.(authorization);
+  return new Response(exposition(content.metrics, isShown), {
+    headers: { "content-type": expositionType },
+  });
+}
+
+function readiness(content: HttpContent): Response {
+  const reason = content.unready() ?? portOutage();
+  return reason === undefined ? text(200, "ready\n") : text(503, `${reason}\n`);
 }
 
 function text(status: number, body: string): Response {

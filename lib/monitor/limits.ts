@@ -30,6 +30,8 @@ export const undecidedMsMax = 10_000;
 export const eventLastsMs = 600_000;
 /** Refusals count as continuous if no pause between them is this long. */
 export const refusalPauseMs = 300_000;
+/** A paused pipeline has a problem for this long after it has rejected a push. */
+export const rejectedPushMs = 60_000;
 /** The failure of a stage without records is past after this time. */
 export const idleFailureMs = 60_000;
 /** A stage hangs if it gets no answer for this long, and for much longer than its calls take. */
@@ -62,3 +64,5 @@ export const storedOmissionsMax = 20;
 export const absenceSeenMs = 5_000;
 /** Pipelines that a problem names as the holders of the room for records. */
 export const namedHoldersMax = 5;
+/** A problem opens when unsettled records take more than this share of a buffer. */
+export const bufferFillingShare = 0.75;

@@ -126,6 +126,16 @@ export const closedStreamsRemembered = 1_024;
 export const connectionUnreadBytesMax = 128 * 1024 * 1024;
 /** A call that holds no more than this is never ended to save memory. */
 export const heldFreeBytes = 16 * 1024;
+/** Under a memory limit, a port has so many open calls for each connection that it can have. Further calls are refused. */
+export const callsPerConnection = 4;
+/** Calls that each connection can have even then. */
+export const connectionCallsMin = 2;
+/** Further connections and calls, as a share of their bounds, for routers, sidecars and operators. */
+export const urgentReserveShare = 1 / 2;
+/** Connections above the bound that wait for their first call. With one more, the oldest is closed. */
+export const surplusConnectionsMax = 128;
+/** A connection with TLS takes the memory of so many plain ones. */
+export const tlsConnectionWeight = 2;
 /** Unread answers of a client. Above this, the server refuses its next requests. */
 export const connectionUnsentBytesMax = 256 * 1024 * 1024;
 /** Bytes of a connection that wait in the socket. Above this, messages wait. */

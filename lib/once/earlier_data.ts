@@ -8,9 +8,9 @@
  * With `require_empty: false`, the user has said that both are meant.
  */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
-import { advised, errorWith, hasRows, ofSink } from "../base/problem.ts";
+import { errorWith, hasRows } from "../base/problem.ts";
 import type { StageMemory } from "../connector/contract.ts";
-import { cursorSources, lackText } from "../plan/cursor_checks.ts";
+import { cursorSources, lackRefusal, mayLack } from "../plan/cursor_checks.ts";
 import { hostedStages } from "../plan/hosted_stages.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { PlannedStage } from "../plan/reading.ts";
@@ -26,8 +26,6 @@ import { type Patience, targetHasData } from "./target_question.ts";
 const unusedName = "unused";
 /** In the memory of a sink: "true" if a run has begun, and may have written rows before its first cursor. */
 const begunName = "begun";
-
-const mayLack = [ofSink("If that is meant, set", "require_empty", false)];
 
 interface Sink {
   readonly stage: PlannedStage;
@@ -67,11 +65,10 @@ export async function checkEarlierData(
     const behind = sources.find(({ id }) => resumed.has(id));
     const hasData = behind && await sink.hasData();
     const isUnused = !behind ||
-      !hasData && await memory.load(unusedName) === "true";
+      !hasData && await memory.load(unusedName) === "true" &&
+        !host.written?.has({ pipelineId: plan.config.id, stageId: stage.id });
     if (!isUnused && hasData === false) {
-      const text = lackText(plan, behind, stage, {
-        other: advised("", mayLack),
-      });
+      const text = lackRefusal(plan, behind, stage);
       throw new ConveyorError(Code.FailedPrecondition, onDirectory(text), {
         problem: { stage: stage.id, advice: mayLack },
       });

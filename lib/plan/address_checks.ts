@@ -5,6 +5,7 @@ import { hasReference } from "../connector/references/secret_references.ts";
 import { parseAddress } from "../net/address.ts";
 import type { Role } from "../records/replicas/statement.ts";
 import type { Plan } from "./plan.ts";
+import type { ConfigPieces } from "../records/pipeline/config_references.ts";
 
 export interface AddressStage {
   readonly kind: "address";
@@ -22,6 +23,22 @@ export function addressStages({ pipeline }: Plan): readonly AddressStage[] {
       ? [{ kind: "address", stageId, role, address }]
       : []
   );
+}
+
+/** A stage whose service needs something of the router: an address, or the values of a config. */
+export type ServiceStage =
+  & { readonly config?: ConfigPieces | undefined }
+  & (AddressStage | { readonly kind: "config"; readonly stageId: string });
+
+export function serviceStages(plan: Plan): readonly ServiceStage[] {
+  const addressed = addressStages(plan);
+  return (plan.pipeline?.stages ?? []).flatMap((
+    { id: stageId, selector: { config } },
+  ): ServiceStage[] => {
+    const stage = addressed.find((each) => each.stageId === stageId);
+    if (stage) return [{ ...stage, config }];
+    return config ? [{ kind: "config", stageId, config }] : [];
+  });
 }
 
 /** No fault shows a secret. */

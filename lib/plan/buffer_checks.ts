@@ -19,7 +19,7 @@ export function bufferFaults(plan: Plan): readonly FieldViolation[] {
     if (buffer === undefined) continue;
     asStage.add(
       `stages[${index}].connector`,
-      `must not be a buffer: the connector for streams is "${buffer.forStages}"`,
+      `must not be a buffer: ${buffer.forStages}`,
       buffer.name,
     );
   }
@@ -72,6 +72,35 @@ function checkAddedStages(
   );
 }
 
+/** True if the pipeline has a buffer that only a single router can use. */
+export function hasLocalBuffer({ config, running }: Plan): boolean {
+  return !!config.buffer &&
+    running.stages.some(({ facts }) => facts.isInDataDir);
+}
+
+/** The way from a buffer on disk to a cluster. */
+export const toSharedBuffer =
+  'first apply the pipeline with "drain: true" on its buffer, and then with the buffer "jetstream"';
+
+/** A pipeline that a backup has brought into a cluster must be able to take the first step. */
+export function bufferClusterFaults(
+  plan: Plan,
+  before: Plan | undefined,
+  routers: number,
+): readonly FieldViolation[] {
+  if (routers <= 1 || !hasLocalBuffer(plan)) return [];
+  const hadOne = before !== undefined && hasLocalBuffer(before);
+  if (hadOne && plan.reading.buffer!.drain) return [];
+  const advice = hadOne
+    ? toSharedBuffer
+    : `use the buffer "jetstream". If the pipeline has records on the disk of another router, go there: ${toSharedBuffer}`;
+  return [{
+    field: "buffer",
+    description:
+      `must not be on the disk of one router in a cluster of ${routers}: ${advice}`,
+  }];
+}
+
 /** True if the update is safe only if the buffer is empty. Its server knows that. */
 export function needsEmptyBuffer(before: Plan, after: Plan): boolean {
   const { buffer, bufferFaults } = before.reading;
@@ -101,7 +130,7 @@ export function bufferUpdateFaults(
     : "";
   const advice = held === undefined
     ? 'first apply the present pipeline with "drain: true" on its buffer'
-    : `${held}; apply again when they are delivered`;
+    : `${held}; apply again when it is empty`;
   return [{
     field: "buffer",
     description:
@@ -113,6 +142,8 @@ function layoutChange(before: Plan, after: Plan): string | undefined {
   const old = before.reading.buffer, next = after.reading.buffer;
   if (old === undefined) return undefined;
   if (next === undefined) return "it is removed";
+  const [from, to] = [before, after].map(({ config }) => config.buffer!.name);
+  if (from !== to) return `it changes from ${quote(from)} to ${quote(to)}`;
   for (const name of ["stream", "partitions"] as const) {
     if (old[name] !== next[name]) {
       return `"${name}" changes from ${quote(old[name])} to ${
@@ -120,7 +151,7 @@ function layoutChange(before: Plan, after: Plan): string | undefined {
       }`;
     }
   }
-  if (!old.servers.some((server) => next.servers.includes(server))) {
+  if (old.servers?.every((server) => !next.servers!.includes(server))) {
     return 'all its "servers" change';
   }
   const kept = sourceIdsOf(after.config);

@@ -50,7 +50,7 @@ export function compileWithFacts(
             ...hosted,
             ...stage.onError && { onError: stage.onError },
             // An edit must read rotated secrets again.
-            ...hosted.network && !hosted.secrets &&
+            ...hosted.network && !hosted.secrets && !hosted.config &&
               stage.kind === "transform" &&
               { keptForConfig: JSON.stringify(stage.config) },
             ...hosted.network && targetKey && targetKey.from === "stage" &&

@@ -1,16 +1,18 @@
 /** Finds the sinks that lack what a source of files or rows has read before its cursor. */
-import { StageType } from "../../proto/messages/router.ts";
-import { hostedName } from "../metadata/state/pipeline_outline.ts";
-import { stagesBehind } from "./edge_checks.ts";
+import { type Advice, advised, ofSink } from "../base/problem.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 import { nameOf } from "./edits/effect.ts";
 import { changedOption, overlap, sourcesIn } from "./edits/inputs.ts";
 import { workOf } from "./edits/renames.ts";
-import { shownId } from "./shown_ids.ts";
+import { resetCommand, sinksOf } from "./rewind_checks.ts";
 
 /** These options of a source or a sink decide the columns of the rows. */
 const columnOptions = ["types", "columns", "folder_columns"];
+
+export const mayLack: readonly Advice[] = [
+  ofSink("If that is meant, set", "require_empty", false),
+];
 
 /** The sources whose cursor skips data that still exists. A stream goes on by its nature. */
 export function cursorSources({ stages }: Plan): readonly PlannedStage[] {
@@ -51,9 +53,18 @@ export function lackWarnings(
   });
 }
 
+/** Why a sink must not write to a target that has lost its earlier rows. */
+export function lackRefusal(
+  plan: Plan,
+  source: PlannedStage,
+  sink: PlannedStage,
+): string {
+  return lackText(plan, source, sink, { other: advised("", mayLack) });
+}
+
 /** `other` is a further way out. The command comes last, so that it is easy to copy. */
-export function lackText(
-  { config }: Plan,
+function lackText(
+  plan: Plan,
   source: PlannedStage,
   sink: PlannedStage,
   {
@@ -63,14 +74,9 @@ export function lackText(
 ): string {
   return `Stage ${nameOf(sink)} ${cause}, because ${
     nameOf(source)
-  } goes on from its cursor${other}. To send all records to all sinks again: conveyor offsets reset ${
-    hostedName(shownId(config), shownId(source.config))
-  } --to earliest --yes`;
-}
-
-function sinksOf(plan: Plan, { id }: PlannedStage): readonly PlannedStage[] {
-  return stagesBehind(plan, [id])
-    .filter(({ config }) => config.stageType === StageType.Sink);
+  } goes on from its cursor${other}. To send all records to all sinks again: ${
+    resetCommand({ plan, stage: source })
+  }`;
 }
 
 function given(stage: PlannedStage | undefined, name: string): string {
@@ -80,6 +86,8 @@ function given(stage: PlannedStage | undefined, name: string): string {
 }
 
 /** It has no login, so a new password makes no new target. */
-function targetOf({ id, facts: { writes, table } }: PlannedStage): string {
+export function targetOf(
+  { id, facts: { writes, table } }: PlannedStage,
+): string {
   return JSON.stringify(writes ?? (table ? [table.database, table.name] : id));
 }

@@ -53,6 +53,12 @@ export function awaitedSources(plan: Plan): readonly ConnectorStage[] {
     });
 }
 
+/** The sources that listen on a port. */
+export function portSources(plan: Plan): readonly ConnectorStage[] {
+  return hostedStages(plan).filter((stage) => stage.kind === "connector")
+    .filter((stage) => factsOf(plan, stage).listens);
+}
+
 /** The sources whose servers keep all that is not read. */
 export function logHolders(plan: Plan): readonly ConnectorStage[] {
   return hostedStages(plan).filter((stage) => stage.kind === "connector")

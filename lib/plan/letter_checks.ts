@@ -15,7 +15,7 @@ function brokenRule(
 ): string | undefined {
   const buffer = buffers.find(({ name }) => name === config.connector?.name);
   if (buffer) {
-    return `must not be a buffer: the connector for streams is "${buffer.forStages}"`;
+    return `must not be a buffer: ${buffer.forStages}`;
   }
   if (isMirror(options)) {
     return "must not be a mirror, which takes only the changes of its source";

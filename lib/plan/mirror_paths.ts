@@ -65,6 +65,8 @@ export function sinksBehind(plan: Plan, sourceId: string): SinksBehind {
     needCommits: commitStages(plan).has(sourceId),
     ...sinks.some(({ facts }) => facts.totals?.hasId === false) &&
       { countKeys: true },
+    ...sinks.length > 0 && sinks.every(({ facts }) => facts.updatesRows) &&
+      { updateRows: true },
     ...tables.length > 0 &&
       { sqlTables: tables.length < sinks.length ? "some" : "all" },
   };

@@ -23,10 +23,11 @@ import { letterSinkFaults } from "./letter_checks.ts";
 import { lateWriteWarnings } from "./late_write_checks.ts";
 import { lookupWarnings } from "./lookup_checks.ts";
 import { pullFaults } from "./pull_checks.ts";
-import { repeatWarnings } from "./repeat_checks.ts";
+import { repeatFaults, repeatWarnings } from "./repeat_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
-import { pipelineLevel } from "./pipeline_level.ts";
+import { graphLevel, letterLevel, pipelineLevel } from "./pipeline_level.ts";
 import { type PlannedStage, type Reading, readingOf } from "./reading.ts";
+import { referenceFaults, withConfigMarks } from "./reference_checks.ts";
 import { replaceFaults } from "./replace_checks.ts";
 import { withoutRoleFaults } from "./role_checks.ts";
 import { secretFaults, secretWarnings } from "./secret_checks.ts";
@@ -37,7 +38,8 @@ import { scheduleWarnings } from "./schedule_checks.ts";
 /** The plan of a pipeline as a user wrote it. */
 export function planOf(written: PipelineConfig): Plan {
   const form = longForm(written);
-  return withImpliedOptions(new Plan(withoutImpliedOptions(form.config), form));
+  const config = withConfigMarks(withoutImpliedOptions(form.config));
+  return withImpliedOptions(new Plan(config, form));
 }
 
 export class Plan {
@@ -108,6 +110,7 @@ export class Plan {
     const ofGraph = [
       ...compiled.kind === "invalid" ? compiled.faults : mirrorFaults(this),
       ...bufferFaults(this),
+      ...this.#written ? referenceFaults(this.config) : [],
     ].map((fault) => this.#written?.writtenAt(fault) ?? fault);
     // A misspelt stage in a chain is a fault of two edges.
     const distinct = new Map(
@@ -124,6 +127,7 @@ export class Plan {
       ...secretFaults(this),
       ...addressFaults(this),
       ...this.#written ? cellFaults(this) : [],
+      ...this.#written ? repeatFaults(this) : [],
       ...this.#written ? pullFaults(this.config) : [],
       ...this.#written ? wasFaults(this.config) : [],
     ];
@@ -146,7 +150,11 @@ export class Plan {
 
   /** The command level that each router needs to run the pipeline. */
   get level(): number {
-    return pipelineLevel(this.running.parts);
+    return Math.max(
+      pipelineLevel(this.running.parts),
+      graphLevel(this.config),
+      letterLevel(this.config),
+    );
   }
 
   /** Names what the connectors create on their servers: `replication slot "orders"`. */

@@ -6,7 +6,10 @@ import {
   type Stage,
   StageType,
 } from "../../proto/messages/router.ts";
+import { configCodec } from "../../proto/shared_codecs.ts";
 import { isHosted } from "../metadata/state/pipeline_outline.ts";
+
+const onRouters = "// on routers";
 
 /** True if the records of a pod's source can reach something that only a router runs or calls. */
 export function hasRouterWork(
@@ -15,7 +18,7 @@ export function hasRouterWork(
   return buffer !== undefined || deadLetter?.connector !== undefined ||
     stages.some((stage) =>
       stage.stageType !== StageType.Source &&
-      (isOfRouter(stage) ||
+      (isOfRouter(stage) || stage.resolvesConfig ||
         stage.serviceSelector?.loadBalance === LoadBalanceStrategy.Partition)
     );
 }
@@ -25,12 +28,22 @@ export function configForPods(config: PipelineConfig): PipelineConfig {
   const { stages, buffer, deadLetter } = config;
   return {
     ...config,
-    stages: stages.map((stage) => isOfRouter(stage) ? emptied(stage) : stage),
+    stages: stages.map(stageForPods),
     ...buffer && { buffer: nameOnly(buffer) },
     ...deadLetter?.connector && {
       deadLetter: { ...deadLetter, connector: nameOnly(deadLetter.connector) },
     },
   };
+}
+
+function stageForPods(stage: Stage): Stage {
+  if (isOfRouter(stage)) return emptied(stage);
+  if (!stage.resolvesConfig) return stage;
+  // A sidecar of 0.1.3 would send the references as text. No sidecar runs a function.
+  const { id, shownId, stageType } = stage;
+  const standIn = { id, shownId, stageType, function: { code: onRouters } };
+  return configCodec.decode(configCodec.encode({ stages: [standIn] }))
+    .stages[0]!;
 }
 
 function isOfRouter(stage: Stage): boolean {
@@ -43,7 +56,7 @@ function emptied(stage: Stage): Stage {
     ...stage,
     config: {},
     ...connector && { connector: nameOnly(connector) },
-    ...work && { function: { ...work, code: "// on routers", secrets: {} } },
+    ...work && { function: { ...work, code: onRouters, secrets: {} } },
     ...address && { address: { ...address, token: "", tls: undefined } },
   };
 }

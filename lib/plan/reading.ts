@@ -89,7 +89,8 @@ function readBuffer(
     return undefined;
   }
   const options = readOptions({ ...buffer, role: "sink" }, "buffer", faults);
-  const { partitions } = faults.none && JSON.parse(buffer.options) || {};
+  const written = faults.none ? JSON.parse(buffer.options || "{}") : undefined;
+  const partitions = written?.partitions;
   if (typeof partitions === "string") {
     const rule =
       "must be written as a number, because all routers must have the same";

@@ -1,4 +1,4 @@
-/** Finds the secrets of a pipeline that have no reference, and the references that are never resolved. */
+/** Finds the secrets of a pipeline that have no reference, and variables that are written as in a shell. */
 import type { Stage } from "../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../base/errors.ts";
 import { hiddenMark } from "../connector/references/hidden_texts.ts";
@@ -39,24 +39,8 @@ function functionFaults({ stages }: Plan): FieldViolation[] {
   );
 }
 
-export function secretWarnings({ stages, parts }: Plan): string[] {
-  return [
-    ...stages.filter(({ spec }) => !spec).flatMap(configWarnings),
-    ...parts.flatMap(variableWarnings),
-  ];
-}
-
-/** A transform has always got its `config` as it is written, and stored pipelines rely on that. */
-function configWarnings({ id, config: stage }: PlannedStage): string[] {
-  const wayOut = stage.function
-    ? ': move it to "secrets" of the function, and read context.secrets'
-    : "";
-  return Object.entries(stage.config).filter(([, text]) => hasReference(text))
-    .map(([name]) =>
-      `Stage ${quote(id)} gets the reference in config ${
-        quote(name)
-      } as text, not its value${wayOut}`
-    );
+export function secretWarnings({ parts }: Plan): string[] {
+  return parts.flatMap(variableWarnings);
 }
 
 /** Such a text can be meant as it is, so it is not refused. */

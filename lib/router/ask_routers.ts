@@ -4,6 +4,7 @@ import { forbiddenAddress } from "../base/permissions.ts";
 import {
   expectedMembers,
   otherRouters,
+  routerCallee,
   type RouterPlace,
 } from "../metadata/consensus/other_routers.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
@@ -36,7 +37,8 @@ export async function askRouters(
       ? "the cluster has no contact with it"
       : forbiddenAddress(url);
     if (obstacle) return new ConveyorError(Code.Unavailable, obstacle);
-    return await channels.call(url!, method, request, { signal, timeoutMs })
+    const callee = routerCallee(place, url!);
+    return await channels.call(callee, method, request, { signal, timeoutMs })
       .catch(asConveyorError);
   };
   return await Promise.all(

@@ -70,5 +70,6 @@ function sumOf(a: SourceLag, b: SourceLag): SourceLag {
     ageMs: a.ageMs > b.ageMs ? a.ageMs : b.ageMs,
     error: a.error || b.error,
     ended: a.ended && b.ended,
+    ...(a.buffer ?? b.buffer) && { buffer: a.buffer ?? b.buffer },
   };
 }

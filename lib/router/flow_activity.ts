@@ -55,7 +55,11 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   stageStatuses(
     pipelineId: string,
   ): ReturnType<PipelineActivity["stageStatuses"]> {
-    const report = this.#report(pipelineId, this.#pulls.troubles());
+    const report = this.#withTroubles(
+      pipelineId,
+      this.#flow.report(pipelineId) ?? this.#flow.totals(pipelineId),
+      this.#pulls.troubles(),
+    );
     return Object.fromEntries(
       Array.from(
         report?.stages ?? [],
@@ -70,8 +74,8 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   pipelines(): Record<string, StageActivities> {
     const troubles = this.#pulls.troubles();
     return activitiesOf(
-      this.#flow.presentPipelineIds,
-      (id) => this.#report(id, troubles),
+      this.#flow.countedPipelineIds,
+      (id) => this.#withTroubles(id, this.#flow.totals(id), troubles),
     );
   }
 
@@ -107,12 +111,12 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   serviceDrained: ServiceActivity["serviceDrained"] = (serviceId, signal) =>
     this.#calls.none(serviceId, signal);
 
-  /** Like `Flow.report`, with the reasons why no records arrive from pulled sources. */
-  #report(
+  /** Adds the reasons why no records arrive from pulled sources. */
+  #withTroubles(
     pipelineId: string,
+    report: PipelineReport | undefined,
     troubles: ReadonlyMap<string, Failure>,
   ): PipelineReport | undefined {
-    const report = this.#flow.report(pipelineId);
     if (report === undefined || troubles.size === 0) return report;
     const stages = new Map(report.stages);
     for (const [sourceId, failure] of troubles) {

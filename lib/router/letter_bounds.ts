@@ -1,7 +1,9 @@
-/** Where the dead letters of a pipeline are stored, and how many. */
+/** Where the dead letters of a pipeline are stored, how many, and for how long. */
+import { configCodec } from "../../proto/shared_codecs.ts";
 import type { State } from "../metadata/state/state.ts";
-import { storedPlan } from "../plan/stored_plan.ts";
+import { Plan } from "../plan/plan.ts";
 import type { LetterBounds } from "../records/flow/ports.ts";
+import { pipelineLettersMax } from "../records/limits.ts";
 
 /** For a pipeline that was deleted. */
 const builtIn: LetterBounds = {
@@ -10,10 +12,39 @@ const builtIn: LetterBounds = {
   ageMsMax: undefined,
 };
 
+/** By the bytes of a configuration, because the store asks for each dead letter. */
+const known: WeakMap<Uint8Array, LetterBounds> = new WeakMap();
+
 export function letterBoundsOf(
   { pipelines }: Pick<State, "pipelines">,
   pipelineId: string,
 ): LetterBounds {
-  const pipeline = pipelines.get(pipelineId);
-  return (pipeline && storedPlan(pipeline).pipeline)?.deadLetter ?? builtIn;
+  return boundsIn(pipelines.get(pipelineId)?.config);
+}
+
+/** The most dead letters of a pipeline on one router. */
+export function letterLimitOf(
+  state: Pick<State, "pipelines">,
+  pipelineId: string,
+): number {
+  const { recordsMax } = letterBoundsOf(state, pipelineId);
+  return Number(recordsMax ?? pipelineLettersMax);
+}
+
+/** The `max_age` of a pipeline, in ms. A deleted pipeline keeps it while the history has its last version. */
+export function letterAgeOf(
+  { pipelines, history }: Pick<State, "pipelines" | "history">,
+  pipelineId: string,
+): number | undefined {
+  const config = pipelines.get(pipelineId)?.config ??
+    history.of(pipelineId)[0]?.replaced;
+  return boundsIn(config).ageMsMax;
+}
+
+function boundsIn(config: Uint8Array | undefined): LetterBounds {
+  if (!config?.length) return builtIn;
+  const bounds = known.get(config) ??
+    new Plan(configCodec.decode(config)).pipeline?.deadLetter ?? builtIn;
+  known.set(config, bounds);
+  return bounds;
 }

@@ -8,6 +8,7 @@ import type { PipelinesPort } from "./pipeline_supervisor.ts";
 import type { PulledStages } from "../records/pull/pulled_stages.ts";
 import type { PullSupervisor } from "../records/pull/pull_supervisor.ts";
 import type { StateDirectory } from "./service_directory.ts";
+import { rewoundSource } from "../hosting/stages/rewind_requests.ts";
 
 /** The parts to notify. Each comes before the parts that depend on it. */
 export interface PipelineParts {
@@ -47,7 +48,10 @@ export function pipelinesPort(
       return flow.removePipeline(pipelineId);
     },
     holdSources: () => flow.holdSources(),
-    giveUpPipeline: (pipelineId) => flow.giveUpPipeline(pipelineId),
+    giveUpPipeline: (pipelineId) => {
+      flow.giveUpPipeline(pipelineId);
+      flow.forgetCounters(pipelineId);
+    },
     servicesChanged: (names) => {
       directory.changed(names);
       flow.servicesChanged(names);
@@ -56,7 +60,11 @@ export function pipelinesPort(
     positionChanged: (...partition) => flow.positionChanged(...partition),
     positionsChanged: () => flow.positionsChanged(),
     skipRefused: (...partition) => flow.skipRefused(...partition),
-    checkpointSaved: (serviceId) => pulls.checkpointSaved(serviceId),
+    checkpointSaved: (serviceId) => {
+      pulls.checkpointSaved(serviceId);
+      const sourceId = rewoundSource(serviceId);
+      if (sourceId !== undefined) pulls.rewind(sourceId);
+    },
     sourceReset: (sourceId) => pulls.restart(sourceId),
     pullsChanged: () => {
       // This call follows each change of a pipeline.

@@ -10,7 +10,7 @@ import { log } from "../base/log.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { isRecovered } from "../metadata/consensus/lineage.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
-import { type HttpContent, HttpServer } from "../monitor/http_server.ts";
+import type { HttpContent } from "../monitor/http_server.ts";
 import { guardedServer } from "../net/access/guarded_server.ts";
 import type { ServiceHost } from "../net/rpc/handler.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
@@ -196,13 +196,15 @@ export class RunningRouter {
       records,
       own,
     );
+    started.add(services.replayJobs);
 
     const token = options.guard.asksForOwner
       ? started.add(new OwnerToken(options.dataDir))
       : undefined;
+    const known = { members: node.gate.runs, founders: options.founders };
     const gated = (server: RpcServer): ServiceHost =>
       token
-        ? new OwnerGate(server, { token, place: node, host: records.host })
+        ? new OwnerGate(server, { ...known, token, host: records.host })
         : server;
     services.addPeers(gated(forPeers));
     const raft = await peers.start(isReachable(options));
@@ -225,6 +227,7 @@ export class RunningRouter {
     if (membership.formerId && leftAtMs && !isDoubted) {
       await records.counts.reportReturned(membership.formerId, leftAtMs);
     }
+    await started.add(records.spares).start(signal);
     await started.add(records.supervisor).start();
 
     await records.placement?.start();
@@ -237,6 +240,8 @@ export class RunningRouter {
     );
     const server = this.#server = this.#newServer();
     services.addPublic(gated(server));
+    // A further router repeats its Join at this port, which the owner's file names.
+    if (token) services.addFounding(gated(server));
     gated(server).add(dashboardService, dashboardLinks(http));
     const grpc = await server.listen(
       options.grpcAddr,
@@ -271,24 +276,19 @@ export class RunningRouter {
     readiness: Readiness,
     parts: DashboardParts,
   ): Promise<ServedDashboard | undefined> {
-    const { httpAddr } = this.#options;
+    const { httpAddr, guard } = this.#options;
     if (httpAddr === "") return undefined;
     const { Dashboard } = await import("./dashboard/dashboard.ts");
     const dashboard = this.#started.add(new Dashboard(parts));
     const content: HttpContent = {
       pages: (request) => dashboard.answer(request),
       metrics: activity.metricSources,
-      access: this.#options.access,
       unready: () => readiness.reason,
     };
     const sockets = await socketsOf(this.#options, "httpAddr");
-    const server = await HttpServer.listen(
-      httpAddr,
-      content,
-      "httpAddr",
-      sockets,
-    );
-    return { address: this.#started.add(server).address, dashboard };
+    const server = await guard.listenHttp(httpAddr, content, sockets);
+    const { address, scheme } = this.#started.add(server);
+    return { address, scheme, dashboard };
   }
 }
 

@@ -8,12 +8,12 @@ import { messageOf, quote } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
-import { addressStages } from "../plan/address_checks.ts";
+import { serviceStages } from "../plan/address_checks.ts";
 import { hostedStages } from "../plan/hosted_stages.ts";
 import { isNamedFor, placingOf } from "../plan/placement.ts";
 import type { Plan } from "../plan/plan.ts";
 import { hostedPlans, storedPlan } from "../plan/stored_plan.ts";
-import { targetOf } from "../hosting/addresses/service_target.ts";
+import { requireGranted } from "../hosting/stages/default_grants.ts";
 import {
   closedPortWaitMs,
   startFaultLookMs,
@@ -126,7 +126,7 @@ export class StartChecks {
 
   async #lackIn(plan: Plan): Promise<string | undefined> {
     const { host, placement } = this.#records, { id } = plan.config;
-    for (const stage of [...hostedStages(plan), ...addressStages(plan)]) {
+    for (const stage of [...hostedStages(plan), ...serviceStages(plan)]) {
       const { stageId } = stage;
       if (
         !isNamedFor(
@@ -135,8 +135,8 @@ export class StartChecks {
         ) ||
         placement?.places.isElsewhere(id, stageId)
       ) continue;
-      const lack = stage.kind === "address"
-        ? await targetOf(stage.address, host.grants).then(() => {}, messageOf)
+      const lack = stage.kind === "address" || stage.kind === "config"
+        ? await requireGranted(stage, host).then(() => {}, messageOf)
         : await lackOf(stage, host);
       if (lack) {
         return `cannot run stage ${quote(hostedName(id, stageId))}: ${lack}`;

@@ -14,6 +14,8 @@ import { State } from "../metadata/state/state.ts";
 import type { StateEvent } from "../metadata/state/types.ts";
 import { KnownPeers } from "../metadata/store/known_peers.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
+import { digestOf } from "../net/access/owner_file.ts";
+import { newRouterSecret } from "../net/access/router_secret.ts";
 import type { Presence } from "./members/presence.ts";
 import type { Membership } from "./membership.ts";
 import { OtherHistories } from "./recovery/other_histories.ts";
@@ -43,15 +45,18 @@ export interface StartedNode extends RouterPlace {
 }
 
 export async function startNode(
-  { nodeId, consensus, dataDir, dial, founders, grpc, access }:
+  { nodeId, consensus, dataDir, dial, founders, grpc, access, guard }:
     ResolvedRouterOptions,
   { store, membership: { members, stores }, onPeers, fail }: NodeParts,
   started: StartedParts,
 ): Promise<StartedNode> {
   const met = await KnownPeers.open(dataDir, stores);
+  const isNamed = guard.protection.tokens === "on" || dial.bearerToken;
+  const secret = isNamed ? undefined : newRouterSecret();
+  const toMembers = { ...dial, ...secret && { bearerToken: () => secret } };
   let transport: GrpcTransport | undefined;
   const leader = started.add(
-    new LeaderClient(dial, (id) => transport?.channelTo(id)),
+    new LeaderClient(toMembers, (id) => transport?.channelTo(id)),
   );
   const state = new State();
   let gate: PeerGate | undefined;
@@ -62,9 +67,9 @@ export async function startNode(
     settings: consensus,
     ...members ? { members } : {},
     connect: (events, port) => {
-      gate = new PeerGate(port, met);
+      gate = new PeerGate(port, met, secret && digestOf(secret));
       return transport = new GrpcTransport(gate, events, {
-        ...dial,
+        ...toMembers,
         peerDeadMs: peerDeadElections * consensus.electionTicks *
           consensus.tickMs,
         onPeers,
@@ -92,6 +97,7 @@ export async function startNode(
     nodeId,
     useTls: grpc.tls !== undefined,
     isTokenless: !access.hasTokens && dial.bearerToken === undefined,
+    secret,
     replicated,
     leases,
     store,

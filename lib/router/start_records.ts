@@ -10,8 +10,8 @@ import { ChannelPool } from "../net/channel_pool.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import type { Mend } from "../records/dead_letters/letter_replay.ts";
-import { openKvDeadLetters } from "../records/dead_letters/open_kv_dead_letters.ts";
 import { readsSnapshot } from "../plan/snapshot_checks.ts";
+import { resetSuffix } from "../plan/rewind_checks.ts";
 import { storedPlan } from "../plan/stored_plan.ts";
 import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
 import { logBounds } from "../records/flow/bounds_log.ts";
@@ -47,14 +47,19 @@ import type { ConnectorHost } from "../hosting/stages/remote_driver.ts";
 import { replicatedCursors } from "../hosting/stages/replicated_cursors.ts";
 import { ReplicatedGaps } from "../hosting/stages/replicated_gaps.ts";
 import { ReplicatedMemory } from "../hosting/stages/replicated_memory.ts";
-import { functionSecrets } from "../hosting/stages/secrets.ts";
+import { configValues, functionSecrets } from "../hosting/stages/secrets.ts";
 import type { SourceLags } from "../hosting/stages/source_lags.ts";
 import { SnapshotMemory } from "../hosting/stages/snapshot_memory.ts";
 import { SourceRequests } from "../hosting/stages/source_requests.ts";
 import { stageSurroundings } from "../hosting/stages/stage_surroundings.ts";
+import { WrittenTargets } from "../hosting/stages/written_targets.ts";
 import { ValueCounts } from "../hosting/stages/value_counts.ts";
-import { LetterCounts } from "./letters/letter_counts.ts";
 import { letterEnvelopes } from "./letters/letter_envelopes.ts";
+import {
+  type LetterKeepers,
+  letterPartsOf,
+  openRouterLetters,
+} from "./letters/start_letters.ts";
 import { foundingId } from "../metadata/consensus/lineage.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PendingRecords } from "./pending_records.ts";
@@ -76,18 +81,18 @@ import { shownMetrics } from "./handlers/shown_calls.ts";
 import { startLags } from "./start_lags.ts";
 import { Omissions } from "../hosting/stages/omissions.ts";
 import { VersionNotes } from "../hosting/stages/version_notes.ts";
+import type { ConfigPieces } from "../records/pipeline/config_references.ts";
 
-export interface StartedRecords {
+export interface StartedRecords extends LetterKeepers {
   readonly flow: Flow;
   readonly pulls: PullSupervisor;
   readonly supply: PullRelay;
   readonly letters: KvDeadLetters;
-  /** Not started yet, like `supervisor`. */
-  readonly counts: LetterCounts;
   readonly producers: DistantProducers;
   readonly rates: ClusterRates;
   readonly groups: GroupRoutes;
   readonly hosted: HostedLifecycle;
+  readonly effectOf: HostedStages["effectOf"];
   readonly resets: SourceResets;
   readonly peers: Peers;
   /** Absent for a router without ports. */
@@ -155,6 +160,7 @@ export async function startRecords(
     release: releaseBytes,
     // A router without ports sends no messages, and has no flag for their size.
     messageBytesMax: options.local ? Infinity : dial.messageBytesMax,
+    readConfig: targets.host.readConfig,
     isClosure: (name) => options.local?.instances?.has(name) ?? false,
     spans: spans && started.add(spans),
   }, options.flow);
@@ -238,7 +244,7 @@ export async function startRecords(
     supply,
     letters,
     peers: targets.peers,
-    counts: countsOf(options, node, targets),
+    ...letterPartsOf(options, node, { ...targets, gaps: targets.host.gaps }),
     producers,
     rates,
     groups,
@@ -246,7 +252,8 @@ export async function startRecords(
     problems,
     clusterProblems,
     hosted: targets.lifecycle,
-    resets: new SourceResets(replicated, targets.host),
+    effectOf: (...stage) => targets.hosted.effectOf(...stage),
+    resets: new SourceResets(replicated, targets.host, directory),
     placement,
     sources: () => targets.hosted.sources(),
     dismissSenders: () => {
@@ -282,23 +289,6 @@ export async function startRecords(
   };
 }
 
-/** With founders, the leader removes routers by itself. So it must know of a dead letter before its record is acked. */
-function countsOf(
-  { founders }: ResolvedRouterOptions,
-  { replicated, store: { identity } }: StartedNode,
-  { letters, written, host: { gaps } }: Awaited<ReturnType<typeof openTargets>>,
-): LetterCounts {
-  const counts = new LetterCounts({
-    identity,
-    replicated,
-    letters,
-    gaps,
-    written,
-  });
-  if (founders.length > 0) letters.onKept = (ids) => counts.announce(ids);
-  return counts;
-}
-
 /** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
 async function openTargets(
   { nodeId, dataDir, dial, grants, local, bounds, founders }:
@@ -331,14 +321,20 @@ async function openTargets(
     omissions: new Omissions(
       systemClock,
       new VersionNotes("omissions", replicated.state, memoryOf),
+      ({ pipelineId }) => {
+        const pipeline = replicated.state.pipelines.get(pipelineId);
+        return pipeline ? resetSuffix(storedPlan(pipeline)) : "";
+      },
     ),
     requests: new SourceRequests(replicated, nodeId),
     local,
     checked: local && started.add(new CheckedFunctions()),
     nodeId,
+    dataDir,
     grants,
     readSecrets: (written: Readonly<Record<string, string>>) =>
       functionSecrets(written, grants),
+    readConfig: (written: ConfigPieces) => configValues(written, grants),
     workers,
     leaseLeftMs: (id: string) => later.pulls?.leaseLeftMs(id) ?? 0,
     peers: local ? undefined : peers,
@@ -354,6 +350,7 @@ async function openTargets(
     feedOf: (stage: StageName): MirrorFeed =>
       feedOf(host, replicated.state, stage),
     ...stageSurroundings(replicated),
+    written: new WrittenTargets(replicated, nodeId, memoryOf),
   };
   const pullsChanged = (): void => later.pulls?.changed();
   const keys = started.add(
@@ -387,15 +384,10 @@ async function openTargets(
     systemRandom,
     { addresses, inProcess: local?.instances },
   );
-  const sinks = new SinkLetters(
-    directory,
-    letterEnvelopes(nodeId, systemClock),
-  );
-  const owner = { nodeId, clusterId: foundingId(identity.clusterId) };
-  const letters = started.add(
-    await openKvDeadLetters({ directory: dataDir, identity: owner, sinks }),
-  );
-  const lifecycle = new HostedLifecycle(host, bounds);
+  const envelope = letterEnvelopes(nodeId, systemClock, replicated.state);
+  const sinks = new SinkLetters(directory, envelope);
+  const letters = started.add(await openRouterLetters(dataDir, node, sinks));
+  const lifecycle = new HostedLifecycle(host, bounds, hosted);
   return {
     channels,
     outlets,

@@ -5,7 +5,7 @@ import { activitiesOf } from "../router/handlers/stage_status.ts";
 
 /** All pipelines that have had records or have a problem. */
 export function podActivity(
-  flow: Pick<Flow, "presentPipelineIds" | "report">,
+  flow: Pick<Flow, "countedPipelineIds" | "totals">,
 ): Record<string, StageActivities> {
-  return activitiesOf(flow.presentPipelineIds, (id) => flow.report(id));
+  return activitiesOf(flow.countedPipelineIds, (id) => flow.totals(id));
 }

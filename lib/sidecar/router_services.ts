@@ -13,11 +13,9 @@ import {
   sourceAdminService,
   traceService,
 } from "../../proto/services.ts";
-import { Code, ConveyorError, messageOf } from "../base/errors.ts";
-import { bearerOf } from "../net/access/access.ts";
-import type { Guard } from "../net/access/guard.ts";
+import { messageOf } from "../base/errors.ts";
 import { onlyItem } from "../net/only_item.ts";
-import type { CallContext, ServiceHost } from "../net/rpc/handler.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { pullService } from "../records/pull/pull_handler.ts";
 import { TraceHandler } from "../records/traces/trace_handler.ts";
@@ -30,16 +28,14 @@ import {
 } from "../router/handlers/tail_handler.ts";
 import type { PodPushes } from "./pod_pushes.ts";
 import type { RouterPass } from "./router_pass.ts";
+import { requireRouter, type RouterProofs } from "./router_proof.ts";
 import { sourceOffsets, type SourceOffsetsParts } from "./source_offsets.ts";
 
-export interface RouterServicesParts extends SourceOffsetsParts {
+export interface RouterServicesParts extends SourceOffsetsParts, RouterProofs {
   readonly sidecarId: string;
   readonly flow: Flow;
   readonly pass: RouterPass;
   readonly pushes: PodPushes;
-  readonly guard: Pick<Guard, "asksForOwner" | "dial">;
-  /** Gives the id of the sidecar's lease, which routers without tokens send. */
-  readonly leaseId: () => string;
 }
 
 const passed: readonly Service<Record<never, never>>[] = [
@@ -94,19 +90,4 @@ export function addRouterServices(
       return tailOfSidecar(sidecarId, flow.taps, request, call.signal);
     },
   });
-}
-
-/** A sidecar has no file for its owner, so only a router gets its records. The router checks who asks. */
-function requireRouter(
-  { guard, leaseId }: RouterServicesParts,
-  { metadata }: CallContext,
-): void {
-  // Routers with tokens send their own, which a sidecar without a tokens file cannot check.
-  if (!guard.asksForOwner || guard.dial.bearerToken) return;
-  const token = bearerOf(metadata);
-  if (token !== "" && token === leaseId()) return;
-  throw new ConveyorError(
-    Code.PermissionDenied,
-    "A sidecar without tokens shows its records only to its routers: ask a router",
-  );
 }

@@ -4,6 +4,7 @@
  */
 import type { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
+import { fieldJson } from "../data/field.ts";
 import { JsonFlag } from "../data/json_scan.ts";
 import type { Column, Table } from "./table.ts";
 
@@ -79,6 +80,14 @@ export class Cells {
     const end = this.ranges[cell + 1]!;
     if (end === 0) return 0;
     return (end < 0 ? this.made : this.batch).bytes[this.ranges[cell]!]!;
+  }
+
+  /** Undefined if the value is missing. */
+  value(column: Column, i: number): unknown {
+    const cell = this.cell(column, i), end = this.ranges[cell + 1]!;
+    if (end === 0) return undefined;
+    const json = end < 0 ? this.made : this.batch;
+    return fieldJson(json, this.ranges[cell]!, Math.abs(end));
   }
 
   /** The place of a value in `ranges`. */

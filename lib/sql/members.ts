@@ -40,6 +40,8 @@ export class Member {
   /** Members and strays, by name and by `bucketOf` the name. */
   readonly #names = new Map<string, Member>();
   readonly #buckets: (Member[] | undefined)[] = [];
+  /** The members by their names in lower case. Null if several have the name. */
+  readonly #folded = new Map<string, Member | null>();
 
   constructor(name: string) {
     this.name = name;
@@ -61,6 +63,8 @@ export class Member {
       this.members.push(member = new Member(name));
       this.hasOnlyPositions &&= member.position >= 0;
       this.#keep(member);
+      const folded = name.toLowerCase();
+      this.#folded.set(folded, this.#folded.has(folded) ? null : member);
     }
     member.add(column, rest);
   }
@@ -68,14 +72,10 @@ export class Member {
   /** Makes the member for a name that `named` does not know. It is kept for the next records. */
   stray(name: string, aliases: readonly string[] = []): Member {
     const stray = new Member(name);
-    const folded = name.toLowerCase();
-    const twins = this.members.filter((each) =>
-      each.name.toLowerCase() === folded
-    );
     stray.isStray = true;
     const aliased = aliases.map((alias) => this.named(alias))
       .find((member) => member && !member.isStray);
-    stray.twin = aliased ?? (twins.length === 1 ? twins[0] : undefined);
+    stray.twin = aliased ?? this.#folded.get(name.toLowerCase()) ?? undefined;
     const hasRoom = this.#names.size < this.members.length + warnedNamesMax;
     if (aliased || hasRoom && name.length <= warnedNameCharsMax) {
       this.#keep(stray);

@@ -4,6 +4,7 @@ import { optionText } from "../base/option_words.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { notJson, payloadJson } from "../data/field.ts";
 import { scanJson } from "../data/json_scan.ts";
+import { arrayHint } from "../formats/array_hint.ts";
 import { folderFieldRefusal } from "../connector/sink/folder_fields.ts";
 import { unknownFieldRefusal } from "../connector/sink/unknown_fields.ts";
 import { requireShown, reshapedRemoval } from "../connector/sink/removals.ts";
@@ -11,29 +12,36 @@ import { createdColumnsMax } from "./limits.ts";
 import type { TableOptions } from "./options.ts";
 import type { Column, Table } from "./table.ts";
 
-export function emptyRefusal({ name, columns }: Table): Error {
+export function emptyRefusal(
+  batch: BatchView,
+  i: number,
+  { name, columns }: Table,
+): Error {
   const names = columns.map(({ name }) => name).join(", ");
   return refusal(
-    `The record must have a value for a column of ${name}: ${names}`,
+    `The record must have a value for a column of ${name}: ${names}${
+      arrayHint(batch, i)
+    }`,
   );
 }
 
 /** For a record from which `create` cannot make a table. */
 export function noFieldRefusal(
-  { bytes, view, payloads }: BatchView,
+  batch: BatchView,
   i: number,
   { table, key }: Pick<TableOptions, "table" | "key">,
 ): Error {
   const wanted = key
     ? `each field of "key" (${key.map(quote).join(", ")})`
     : "a field";
+  const { bytes, view, payloads } = batch;
   const start = payloads.starts[i]!, end = payloads.ends[i]!;
   return scanJson(view, start, end) === 0
     ? notJson(bytes, start, end)
     : refusal(
       `The record must be a JSON object with ${wanted} for the new table ${
         quote(table)
-      }`,
+      }${arrayHint(batch, i)}`,
     );
 }
 

@@ -13,6 +13,7 @@ import { metadataList } from "../data/metadata_list.ts";
 import { isTombstone } from "../data/tombstone.ts";
 import { warnedNamesMax } from "../connector/limits.ts";
 import { folderFieldsOf } from "../connector/sink/folder_fields.ts";
+import { refuseKeyUpdate } from "../connector/sink/key_updates.ts";
 import { deleteRefusal, refuseTombstone } from "../connector/sink/removals.ts";
 import { encodingFault } from "../connector/sink/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
@@ -129,9 +130,12 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       ? this.#fieldsRefusal(i)
       : undefined;
     refuseReshaped(batch, i, table);
+    if (table.onConflict === "update") {
+      refuseKeyUpdate(batch, i, table.name, this.#keyAt);
+    }
     const refusal = ofFields ??
       (cells.count === count
-        ? emptyRefusal(table)
+        ? emptyRefusal(batch, i, table)
         : table.onConflict === "update"
         ? this.#updateRefusal(i)
         : undefined);
@@ -144,6 +148,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       if (reason) throw reason;
     }
   }
+
+  readonly #keyAt = (_: BatchView, i: number): readonly unknown[] =>
+    this.table.keyColumns.map((column) => this.cells.value(column, i));
 
   /** A delete has values only for the key. */
   #readKey(i: number): void {
@@ -249,7 +256,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   }
 
   readonly #onUnknown = (name: string): void => {
-    if (this.table.unknownFields !== "ignore") this.#unknown.push(name);
+    const { unknownFields, recomputed } = this.table;
+    if (unknownFields === "ignore" || recomputed.includes(name)) return;
+    this.#unknown.push(name);
   };
 
   /** Counts the fields without a column, unless one of them makes the record a dead letter. */

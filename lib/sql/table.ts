@@ -93,8 +93,10 @@ export interface Table<C extends StoredColumn = StoredColumn>
   readonly matchesByName: boolean;
   /** What happens to a field without a column. With `add`, it gets one before its record is written. */
   readonly unknownFields: "add" | "ignore" | "dead_letter";
-  /** True if the rows are those of a whole table, so they also have the values that this table computes. */
+  /** True for a snapshot that does not say which of its columns are generated. Any of them may be. */
   readonly skipsComputed: boolean;
+  /** The generated columns of a snapshot's table. If this table computes one too, no value is lost. */
+  readonly recomputed: readonly string[];
   /** Set if `create` adds columns. Returns true for a field that can never get a column. */
   readonly cannotAdd?: (field: string) => boolean;
   /** Set if a field can have a column with another name. See `column_names.ts`. */
@@ -164,6 +166,8 @@ export function tableOf<C extends StoredColumn>(
   }
   const columns = catalog.columns.filter(({ name }) => written.includes(name))
     .map((column, index) => columnOf(column, index, catalog, options));
+  const maySkip = !!options.sourceKey &&
+    options.unknown_fields !== "dead_letter";
   return {
     name: catalog.name,
     version: catalog.version,
@@ -180,8 +184,9 @@ export function tableOf<C extends StoredColumn>(
     versionColumn: columns.find(({ name }) => name === version),
     matchesByName: !options.columns,
     unknownFields: unknownFieldsOf(options),
-    skipsComputed: !!options.sourceKey &&
-      options.unknown_fields !== "dead_letter",
+    skipsComputed: maySkip && !options.generated,
+    recomputed: (maySkip && options.generated || [])
+      .filter((name) => catalog.names.includes(name)),
     hidesDeletes: hidesDeletes(columns.map(({ field }) => field)),
     isFollowed: options.copied?.isFollowed,
     deletesRows: options.tombstones === "delete",

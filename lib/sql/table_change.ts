@@ -1,7 +1,7 @@
 /** The changes that a sink makes to its table, and what a database must do for them. */
 import type { Log } from "../base/log.ts";
 import { changed, guess, ofSource, widenedTo } from "../base/problem.ts";
-import { type DataType, isFloat, isSameType } from "../table/data_type.ts";
+import { type DataType, isSameType } from "../table/data_type.ts";
 import { inferredDigitsMax } from "../table/limits.ts";
 import { staysText } from "../table/usual_type.ts";
 import type { NameRules } from "./column_names.ts";
@@ -157,11 +157,12 @@ export function reportChange(
       log[formerTypes ? "debug" : "info"]("Column got its type", details, {
         kind: "new_columns",
       });
-    } else if (!formerTypes?.get(column) || respells(from.type, type)) {
-      log.warn(wideningWarning(from.type, type), {
+    } else if (!formerTypes?.get(column)) {
+      const change = type.kind === "string" ? "became text" : "was widened";
+      log.warn(`Column ${change}, because a value did not fit`, {
         ...details,
         was: typeName(from.type),
-      }, respells(from.type, type) ? undefined : widenedTo(type.kind));
+      }, widenedTo(type.kind));
     }
   }
   reportDecimals([...added, ...widened], table, log);
@@ -196,18 +197,4 @@ function reportDecimals(
       ),
     ),
   );
-}
-
-function respells(from: DataType, to: DataType): boolean {
-  return to.kind === "string" &&
-    (isFloat(from) || from.kind === "time" && from.form !== "date");
-}
-
-function wideningWarning(from: DataType, to: DataType): string {
-  if (to.kind !== "string") {
-    return "Column was widened, because a value did not fit";
-  }
-  return respells(from, to)
-    ? 'Column became text, because a value did not fit. Its earlier values now all have one spelling. To keep their own zeros and offsets, load a new table with the type text in "types"'
-    : "Column became text, to keep its values exact";
 }

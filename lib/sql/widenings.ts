@@ -1,4 +1,6 @@
 /** Finds the columns that do not hold the values of a batch, among those whose type the sink may change. */
+import type { DataType } from "../table/data_type.ts";
+import { losesSpelling } from "../table/widening.ts";
 import type { ColumnValues } from "./column_types.ts";
 import { textRefusal } from "./row_refusals.ts";
 import type { Rows } from "./rows.ts";
@@ -54,18 +56,28 @@ export function textBorder(
   return borders.length > 0 ? Math.min(...borders) : undefined;
 }
 
-/** For `keep_types`. `kept` has the names of the columns that have had a type before the sink's first write. */
+/** Refuses the records that would turn a column into text, if `isKept` says that it keeps its type. */
 export function refuseTexts(
   rows: Rows,
-  kept: ReadonlySet<string>,
+  isKept: (name: string, type: DataType) => boolean,
   valuesOf: ValuesOf,
 ): void {
   for (const column of rows.table.columns) {
     const type = column.chosen?.type;
-    if (!type || type.kind === "list" || !kept.has(column.name)) continue;
+    if (!type || type.kind === "list" || !isKept(column.name, type)) continue;
     const found = valuesOf(rows, column).textMakers(type);
     if (found.length > 0) rows.refuse(found, textRefusal(column));
   }
+}
+
+/** Refuses the texts that would respell the stored values. A mixed column converts nothing. */
+export function refuseRespelling(
+  rows: Rows,
+  keepTypes: boolean | undefined,
+  valuesOf: ValuesOf,
+): void {
+  if (keepTypes === false || rows.table.mixesValues) return;
+  refuseTexts(rows, (_, type) => losesSpelling(type), valuesOf);
 }
 
 /** `fixed` has the refusal for each column that the database cannot widen. */

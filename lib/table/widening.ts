@@ -48,6 +48,12 @@ export function holds(wide: DataType, narrow: DataType): boolean {
   return isSameType(joined(wide, narrow), wide);
 }
 
+/** True if the stored values do not tell how they were written: 1.5 can have been `1.50`, and true `TRUE`. */
+export function losesSpelling(type: DataType): boolean {
+  return isFloat(type) || type.kind === "decimal" || type.kind === "boolean" ||
+    type.kind === "time" && type.form !== "date";
+}
+
 /** Undefined if no type holds both without a change. */
 export function joinedNumbers(a: Numbers, b: Numbers): Numbers | undefined {
   const digits = Math.max(a.digits, b.digits);

@@ -59,6 +59,17 @@ export interface CheckpointServiceMethods {
     kind: "unary";
   };
   /**
+   * Sends settled records again, only to some sinks. Later records reach all
+   * sinks, and none is skipped. FAILED_PRECONDITION unless the source is
+   * "kafka" or a buffer with "keep", and until every router supports this
+   * method.
+   */
+  resetSourceForSinks: {
+    request: ResetSourceForSinksRequest;
+    response: ResetSourceToTimeResponse;
+    kind: "unary";
+  };
+  /**
    * Lets the offsets of a source pass refused records that nobody sends again.
    * FAILED_PRECONDITION until every router of the cluster supports this method.
    * The router calls it on all sidecars too.
@@ -352,6 +363,8 @@ export interface ResetSourceOffsetResponse {
    * The option "since" of the source's connector: the time of its beginning.
    */
   since?: string | undefined;
+  /** What the operator must know about this reset. */
+  warnings?: string[] | undefined;
 }
 
 /** The time at which a connector resumes. */
@@ -362,6 +375,21 @@ export interface ResetSourceToTimeRequest {
   partition?: number | undefined;
   /** A time with its zone, such as "2026-01-31T08:00:00Z". */
   time: string;
+}
+
+/** The settled records that some sinks get again. */
+export interface ResetSourceForSinksRequest {
+  /** Id of the source: "PIPELINE/STAGE". Never empty. */
+  sourceId: string;
+  /** Only this partition; absent: all. */
+  partition?: number | undefined;
+  /**
+   * A time with its zone, such as "2026-01-31T08:00:00Z"; absent: the
+   * beginning.
+   */
+  time?: string | undefined;
+  /** Ids of sink stages behind the source. Never empty. */
+  sinks: string[];
 }
 
 /** The source was moved. */

@@ -263,6 +263,12 @@ export interface Hello {
    * timelines differ.
    */
   timeline?: Timeline | undefined;
+  /**
+   * The SHA-256, in hex, of the bearer token with which the sender calls other
+   * routers if it has no tokens. It counts only in the answer at a member's
+   * address.
+   */
+  secretDigest?: string | undefined;
 }
 
 /** The terms of committed entries. */

@@ -124,6 +124,13 @@ export interface ProducerTraits {
    * repeats there.
    */
   findsNumbers: boolean;
+  /**
+   * Without `replays`: the records that earlier streams have sent, and that
+   * have no ack. One range for each partition. If such a number is settled, and
+   * the router does not know that this producer has settled it, the record is
+   * delivered again. It may be a new record with a used number.
+   */
+  unanswered?: RecordRange[] | undefined;
 }
 
 /** Consecutive records of one partition. */

@@ -24,12 +24,28 @@ export interface DeadLettersMethods {
   /**
    * Replays dead letters as fast as their stages take them, and sends the
    * result of each. A record keeps its identity and its history. Its dead
-   * letter is deleted only after the record is settled.
+   * letter is deleted only after the record is settled. The replay is a job of
+   * the called router, and goes on if the call ends.
    */
   replay: {
     request: ReplayDeadLettersRequest;
     response: ReplayResult;
     kind: "server_stream";
+  };
+  /**
+   * The running replays of a router, and those that have ended last. A restart
+   * forgets them.
+   */
+  listReplays: {
+    request: ListReplaysRequest;
+    response: ReplayJobs;
+    kind: "unary";
+  };
+  /** Lets a replay start no further dead letters. Those in flight finish. */
+  cancelReplay: {
+    request: CancelReplayRequest;
+    response: CancelReplayResponse;
+    kind: "unary";
   };
   /** Deletes dead letters for good. */
   discard: {
@@ -98,6 +114,40 @@ export interface DeadLettersMethods {
   };
 }
 
+/**
+ * Keeps the spares of another router's dead letters. Only routers call it. The
+ * spares of one store are a lot. No other service shows a spare.
+ */
+export interface LetterSparesMethods {
+  /**
+   * Begins a session, which ends all earlier ones of the lot, and sends the
+   * spares that the lot has.
+   */
+  listSpares: {
+    request: ListSparesRequest;
+    response: SpareList;
+    kind: "server_stream";
+  };
+  /**
+   * Changes a lot, on the disk before the answer. ABORTED if the session has
+   * ended.
+   */
+  keepSpares: {
+    request: KeepSparesRequest;
+    response: KeepSparesResponse;
+    kind: "unary";
+  };
+  /**
+   * Of these dead letters, those that the router has, or has lately replayed or
+   * discarded. An adoption skips them.
+   */
+  findKnown: {
+    request: LetterIdList;
+    response: LetterIdList;
+    kind: "unary";
+  };
+}
+
 /** A record that could not be processed, and the reason. */
 export interface DeadLetter {
   /**
@@ -119,7 +169,10 @@ export interface DeadLetter {
    * "INVALID_ARGUMENT".
    */
   errorCode: string;
-  /** Error message of the last attempt. */
+  /**
+   * Why the record fails. The error of a replay replaces it, unless that says
+   * less about the record, as an outage does.
+   */
   errorMessage: string;
   /** Number of attempts, replays included. */
   attempts: number;
@@ -140,20 +193,37 @@ export interface DeadLetter {
    */
   omittedBytes: bigint;
   /**
-   * The record as its source sent it, if a stage has changed it. Sidecars set
-   * it for a later replay from the source. List and Get leave it out.
+   * The record as its source sent it, if a stage has changed it. A replay from
+   * the source sends it.
    */
   sourceRecord?: Record | undefined;
   /**
    * Ids of the next stages that took the record, although the condition of
-   * another edge failed on it. A replay skips them. List and Get leave it out.
+   * another edge failed on it. A replay skips them.
    */
   sentTo?: string[] | undefined;
   /**
    * Checksum of the source's record, if its producer may use a number again.
-   * The idempotency key of a replay contains it. List and Get leave it out.
+   * The idempotency key of a replay contains it.
    */
   checksum?: number | undefined;
+  /**
+   * Ids of the sinks for which a reset has read the record again. A replay
+   * reaches no other sink. Empty: all sinks.
+   */
+  onlySinks?: string[] | undefined;
+  /**
+   * The code and message of the first failure; absent if no replay has replaced
+   * them.
+   */
+  firstError?: string | undefined;
+  /**
+   * Size of a source_record that was left out, as for omitted_bytes; absent if
+   * none was.
+   */
+  omittedSourceBytes?: bigint | undefined;
+  /** Set by List and Get while a replay or another call has the dead letter. */
+  isInUse?: boolean | undefined;
 }
 
 /**
@@ -219,6 +289,22 @@ export interface ReplayDeadLettersRequest {
    * source's record is refused.
    */
   fromSource: boolean;
+  /**
+   * Confirms a replay that may overwrite newer data. Without it, such a replay
+   * is FAILED_PRECONDITION with a violation of the field "force", and nothing
+   * is replayed.
+   */
+  force: boolean;
+  /**
+   * In place of filter: the dead letters that this search finds. A router that
+   * does not know this field refuses the request, because its filter is empty.
+   */
+  foundBy?: SearchDeadLettersRequest | undefined;
+  /**
+   * Set by a router whose job makes this call. The replay then starts no job,
+   * and ends with the call.
+   */
+  isPartOfJob: boolean;
 }
 
 /** Result of one replay. */
@@ -231,6 +317,71 @@ export interface ReplayResult {
   errorCode: string;
   /** Error message; empty if settled. */
   errorMessage: string;
+  /**
+   * True if it was refused because another replay or call has the dead letter.
+   */
+  isInUse: boolean;
+}
+
+/** Requests the replays of a router. */
+export interface ListReplaysRequest {
+  /**
+   * Only pipeline_id, node_id and only count. A replay matches if all its
+   * pipelines do.
+   */
+  filter?: DeadLetterFilter | undefined;
+}
+
+/** The replays of a router. */
+export interface ReplayJobs {
+  /** Oldest first. */
+  jobs: ReplayJob[];
+}
+
+/** The progress of a replay. */
+export interface ReplayJob {
+  /** Its id, unique in the cluster. */
+  replayId: string;
+  /** The pipelines of its dead letters. */
+  pipelineIds: string[];
+  /** Who has started it. */
+  author: string;
+  /** When it began. */
+  started?: Timestamp | undefined;
+  /** When it ended; absent while it runs. */
+  ended?: Timestamp | undefined;
+  /** Number of dead letters that are settled. */
+  settled: bigint;
+  /** Number of dead letters that have failed again, or were refused. */
+  failed: bigint;
+  /** Number of dead letters that it has left to another replay or call. */
+  inUse: bigint;
+  /**
+   * Number of dead letters without a result. After the end, it is 0 unless
+   * stop_reason is set.
+   */
+  open: bigint;
+  /**
+   * The error of the first dead letter that counts as failed; empty if there is
+   * none.
+   */
+  errorMessage: string;
+  /** Why it starts no further dead letters; empty if nothing has stopped it. */
+  stopReason: string;
+}
+
+/** Names a replay to cancel. */
+export interface CancelReplayRequest {
+  /** As in ListReplaysRequest. */
+  filter?: DeadLetterFilter | undefined;
+  /** Its id. */
+  replayId: string;
+}
+
+/** Answers a cancellation. */
+export interface CancelReplayResponse {
+  /** The replay; absent if this router does not have it. */
+  job?: ReplayJob | undefined;
 }
 
 /** Status of a replay. */
@@ -254,12 +405,27 @@ export enum ReplayStatus {
 export interface DiscardDeadLettersRequest {
   /** Selects dead letters. An empty filter is INVALID_ARGUMENT. */
   filter?: DeadLetterFilter | undefined;
+  /**
+   * Confirms a filter without dead_letter_ids. Without it, such a request is
+   * INVALID_ARGUMENT, and the error has the number of dead letters.
+   */
+  yes: boolean;
 }
 
 /** Answers a deletion. */
 export interface DiscardResult {
   /** Number of deleted dead letters. Those in a replay are kept. */
   discarded: bigint;
+  /** The pipelines of these dead letters whose buffer keeps settled records. */
+  buffers: KeepingBuffer[];
+}
+
+/** A buffer that can still have the records of deleted dead letters. */
+export interface KeepingBuffer {
+  /** Its pipeline. */
+  pipelineId: string;
+  /** The time of the deletion, plus the buffer's keep. */
+  until?: Timestamp | undefined;
 }
 
 /** Names a record that a stage holds. */
@@ -299,6 +465,10 @@ export interface DeadLetterStats {
   /** Numbers by pipeline, stage and kind of failure, the largest first. */
   counts: DeadLetterCount[];
   /**
+   * Number of those that a replay or another call has. A discard keeps them.
+   */
+  inUse: bigint;
+  /**
    * The dead letters in the last tenth of their retention time; absent if there
    * are none.
    */
@@ -332,15 +502,35 @@ export interface SearchDeadLettersRequest {
   /** The reason of a group; empty: all. */
   reason: string;
   /**
-   * A part of the id, the error message or the record, in any case; empty: all.
+   * A part of the id, an error, the record or the source's record, in any case,
+   * and with the escapes of JSON resolved; empty: all.
    */
   text: string;
+  /**
+   * A CEL expression that holds for the record, or for the source's record;
+   * empty: all.
+   */
+  where: string;
+  /** Skips the dead letters up to this id; empty: none. */
+  after: string;
 }
 
 /** Some of the dead letters that a search has found. */
 export interface FoundDeadLetters {
   /** Each dead letter is in one group. */
   groups: DeadLetterGroup[];
+  /**
+   * The where of the request, even if it is empty. Each message has it, and a
+   * search sends at least one. Without it, the router has ignored where, and
+   * has searched less for text.
+   */
+  where?: string | undefined;
+  /**
+   * Number of dead letters that are not found because where has failed on them.
+   */
+  untested: number;
+  /** Why it has failed on the first of them. */
+  untestedReason: string;
 }
 
 /** Dead letters with the same pipeline, stage, kind of failure and reason. */
@@ -415,4 +605,66 @@ export interface MovedDeadLetters {
   nodeId: bigint;
   /** Their number. */
   count: bigint;
+}
+
+/** Begins a session with the holder of a lot. */
+export interface ListSparesRequest {
+  /** Name of the lot. Never empty. */
+  lot: string;
+  /** A random id. Never empty. */
+  session: string;
+}
+
+/** Some spares of a lot. The stream has at least one such message. */
+export interface SpareList {
+  /** Id of the holder's store. */
+  storeId: string;
+  /** Ids of the dead letters. */
+  ids: string[];
+  /** For each id, as in SparePart. */
+  generations: number[];
+}
+
+/** A change of a lot. */
+export interface KeepSparesRequest {
+  /** Name of the lot. */
+  lot: string;
+  /** As in ListSparesRequest. */
+  session: string;
+  /** Spares to store, in order. */
+  parts: SparePart[];
+  /** Ids of the spares to delete. */
+  deleted: string[];
+  /**
+   * After this change, the lot has a spare of each dead letter with a lower
+   * generation.
+   */
+  below: number;
+}
+
+/** A spare, or a part of one. */
+export interface SparePart {
+  /** Id of the dead letter. */
+  id: string;
+  /**
+   * A number of the owner's store. It rises with each dead letter that is
+   * stored or replaced.
+   */
+  generation: number;
+  /** The dead letter in its stored form. */
+  data: Uint8Array;
+  /**
+   * True if the next part has more of these bytes. That part can be in the next
+   * call.
+   */
+  continues: boolean;
+}
+
+/** Confirms that the change is stored. */
+export type KeepSparesResponse = object;
+
+/** Names dead letters. */
+export interface LetterIdList {
+  /** Their ids. */
+  ids: string[];
 }

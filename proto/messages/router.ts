@@ -189,7 +189,11 @@ export interface Stage {
    * any_order.
    */
   parallelism: number;
-  /** Settings for a transform, sent as transform_config. */
+  /**
+   * Settings for a transform, sent as transform_config. Texts can have
+   * ${env:NAME} and ${file:PATH}, which the router resolves. $${env:NAME}
+   * stands for that text itself.
+   */
   config: { [key: string]: string };
   /** Settings of a lookup stage. */
   lookup?: LookupConfig | undefined;
@@ -247,6 +251,11 @@ export interface Stage {
    * that the server is away or busy. Absent: it waits, as with `block`.
    */
   onError?: ErrorPolicy | undefined;
+  /**
+   * Only routers set it, if `config` has references. Without it, a stored
+   * transform gets them as text.
+   */
+  resolvesConfig?: boolean | undefined;
   /**
    * A connector that the router hosts. It is a source if no edge leads to it.
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
@@ -652,12 +661,20 @@ export interface DeadLetterPolicy {
    * the router's default.
    */
   maxRecords: bigint;
-  /** How long dead letters are kept; absent: the router's default. */
+  /**
+   * How long dead letters are kept; absent: until they are replayed or
+   * discarded.
+   */
   maxAge?: Duration | undefined;
   /**
    * A sink connector that stores them, each as one JSON object; absent: none.
    */
   connector?: ConnectorConfig | undefined;
+  /**
+   * Whether the connector also gets the record as its source sent it, before
+   * any stage masked it.
+   */
+  includeSourceRecord?: boolean | undefined;
 }
 
 /** A pipeline to add. */
@@ -863,8 +880,8 @@ export interface SourceLag {
   /** How much it has, in the unit of the source. */
   amount: bigint;
   /**
-   * "messages", "entries", "batches", "rows" or "bytes". Empty if nothing could
-   * be measured.
+   * "records", "messages", "entries", "batches", "rows" or "bytes". Empty if
+   * nothing could be measured.
    */
   unit: string;
   /** Time since a measurement first saw the oldest part of the amount. */
@@ -873,6 +890,25 @@ export interface SourceLag {
   error: string;
   /** Why the source has ended and reads no new data, else empty. */
   ended: string;
+  /**
+   * Set for the stage that reads a buffer. All such stages of a pipeline have
+   * the same figures.
+   */
+  buffer?: BufferFill | undefined;
+}
+
+/** What the durable buffer of a pipeline holds. */
+export interface BufferFill {
+  /** The bytes of all its records. */
+  bytes: bigint;
+  /** The part of them that is not settled. */
+  waitingBytes: bigint;
+  /**
+   * The most that it can hold: `max_bytes`, or less if its disk lacks the room.
+   */
+  capacityBytes: bigint;
+  /** When it stored its oldest record. Absent if it is empty. */
+  oldestAt?: Timestamp | undefined;
 }
 
 /** How far a pipeline has come with the tables of a source. */
@@ -1438,6 +1474,11 @@ export interface ListedProblem {
   places: string[];
   /** The names that belong to `detail` and `advice`. */
   related: Related[];
+  /**
+   * The kind of failure, such as "UNAVAILABLE". Absent unless `detail` is the
+   * error of a stage.
+   */
+  code?: string | undefined;
 }
 
 /** The cluster, as the answering node sees it. */

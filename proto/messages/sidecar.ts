@@ -817,6 +817,11 @@ export interface RouterActivity {
   lags: StageLag[];
   /** Its CPU time and memory. */
   usage?: RouterUsage | undefined;
+  /**
+   * The pushed records that it has rejected since a pause, by the id of the
+   * paused pipeline.
+   */
+  rejected: { [key: string]: number };
 }
 
 /** The CPU time and the memory of a router's process. */

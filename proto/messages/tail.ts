@@ -38,6 +38,11 @@ export interface TailRequest {
   recordsPerSecond: number;
   /** Whether to leave out all other routers and sidecars. */
   thisRouterOnly: boolean;
+  /**
+   * A CEL expression. Only the records for which it holds are sampled and
+   * counted. Empty: all.
+   */
+  where: string;
 }
 
 /** News from one router. */
@@ -50,6 +55,13 @@ export interface TailResponse {
   skipped: bigint;
   /** Why the records of this router are missing for now, else empty. */
   error: string;
+  /**
+   * True if the process applies the where of the request. Set in each message
+   * but one with an error.
+   */
+  isFiltered: boolean;
+  /** Why where has failed on a record since the last message, else empty. */
+  untestedReason: string;
   /** Set in place of node_id if the news are from a sidecar. */
   sidecarId?: string | undefined;
 }

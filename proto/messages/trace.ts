@@ -109,7 +109,8 @@ export enum RecordState {
    */
   Refused = 8,
   /**
-   * The cluster has finished with its number, and stores no dead letter of it.
+   * A record had this number. The cluster has finished with it, and stores no
+   * dead letter of it.
    */
   Settled = 9,
 }

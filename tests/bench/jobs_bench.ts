@@ -61,6 +61,7 @@ const jobs: Record<string, () => Promise<string>> = {
   totals: async () => lineOf(await totalsJob(total)),
   linger: () => lingerJob(total / 5),
   webhooks: async () => lineOf(await webhookJob(total)),
+  "buffered-webhooks": async () => lineOf(await webhookJob(total, "disk")),
   idle: async () => {
     const { mib, coreShare } = await idleJob(40);
     return `${mib.toFixed()} MiB, ${(100 * coreShare).toFixed(1)} % of a core`;

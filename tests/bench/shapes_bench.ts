@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
  * `deno task bench shapes [SHAPE…] [--rounds N] [--seconds N] [--warm SECONDS] [--pushes N]` measures the
- * installed command beside the OpenTelemetry Collector, and prints the tables of the README and of the page on
+ * installed command beside the OpenTelemetry Collector, and prints the table of the page on
  * performance. The rounds run at the top rate. Then `--pushes` at a fixed rate give the latency.
  * It fails if the count or the sum at a sink is wrong, or if the plain shape misses its bar.
  */
@@ -27,7 +27,7 @@ import {
   type Pair,
   ratioOf,
   type Result,
-  tablesOf,
+  tableOf,
 } from "./shapes/tables.ts";
 
 /** The router's CPU time in the plain shape, as a multiple of the Collector's. */
@@ -101,4 +101,4 @@ for (const [name, shape] of selected) {
     Deno.exitCode = 1;
   }
 }
-console.log(tablesOf(results));
+console.log(tableOf(results));

@@ -76,6 +76,7 @@ test("With a Secret of the user, each rendering is the same", () => {
   for (
     const values of [{ ...everything, tokens: { secret: "mine" } }, {
       tokens: { secret: "mine" },
+      tls: { mode: "disabled" },
     }, { access: { secret: "mine" } }]
   ) {
     assertEquals(render(values).objects, render(values).objects);
@@ -207,16 +208,42 @@ test("Both monitors scrape the example sidecars, in another job than the routers
     parse(Deno.readTextFileSync(`docs/deploy/sidecar-${name}.yaml`));
   const { objects } = render({ podMonitor: { enabled: true } });
   const { spec } = objects["PodMonitor/shop-conveyor-sidecars"];
-  const [{ port, relabelings, authorization }] = spec.podMetricsEndpoints;
+  const [{ port, relabelings, authorization, tlsConfig }] =
+    spec.podMetricsEndpoints;
   assertEquals(authorization.credentials, {
     name: "shop-conveyor-tokens",
     key: "viewer",
   });
   authorization.credentials = { name: "conveyor-viewer", key: "token" };
+  assertEquals(tlsConfig.ca.secret, {
+    name: "shop-conveyor-certificates",
+    key: "ca.crt",
+  });
+  tlsConfig.ca.secret = { name: "conveyor-viewer", key: "ca.pem" };
   assertEquals(spec, example("monitor").spec);
   assertEquals(relabelings[0].replacement, "conveyor-sidecars");
   for (const kind of ["deployment", "job"]) {
     const [{ ports }] = example(kind).spec.template.spec.initContainers;
     assert(ports.some(({ name }: { name: string }) => name === port));
   }
+});
+
+test("The routers' monitor has their scheme, and expects a name of their certificate", () => {
+  const scraped = (values: object) => {
+    const { objects } = render({ ...values, podMonitor: { enabled: true } });
+    const [{ scheme, tlsConfig }] =
+      objects["PodMonitor/shop-conveyor"].spec.podMetricsEndpoints;
+    return [scheme, tlsConfig?.serverName, tlsConfig?.ca?.secret.key].join(" ")
+      .trim();
+  };
+  assertEquals(scraped({}), "https conveyor ca.crt");
+  assertEquals(
+    scraped({ access: { secret: "mine" } }),
+    "https conveyor ca.pem",
+  );
+  assertEquals(
+    scraped({ tls: { secret: "mine" } }),
+    "https shop-conveyor-clients.data.svc ca.crt",
+  );
+  assertEquals(scraped({ tls: { mode: "disabled" } }), "http");
 });

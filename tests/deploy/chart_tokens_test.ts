@@ -82,6 +82,8 @@ test("With old values, an upgrade keeps its Secret, adds no line to its tokens, 
       ...secrets,
       mine: old["conveyor-tokens"],
     });
+    const { scheme } = router.containers[0].readinessProbe.httpGet;
+    assertEquals(scheme, found.CONVEYOR_TLS ? "HTTP" : "HTTPS");
     return `${found.CONVEYOR_TOKENS} ${found.CONVEYOR_TLS ?? "TLS"}`;
   };
   const own = { tokens: { secret: "mine" } },
@@ -93,11 +95,12 @@ test("With old values, an upgrade keeps its Secret, adds no line to its tokens, 
       upgrade({ tls: { secret: "certificate" } }),
       upgrade({ env: { CONVEYOR_TLS_CERT: "/mine/cert.pem" } }),
       // Argo CD sees no cluster.
-      render(own),
+      render({ ...own, tls: { mode: "disabled" } }),
       render(open),
       // A new release, and the change over.
       render(own, { mine: old["conveyor-tokens"] }),
       upgrade({ tls: { mode: "required" } }),
+      upgrade(own),
     ].map(protection),
     [
       "required disabled",
@@ -108,8 +111,10 @@ test("With old values, an upgrade keeps its Secret, adds no line to its tokens, 
       "disabled disabled",
       "required TLS",
       "required TLS",
+      "required disabled",
     ],
   );
+  assertThrows(() => render(own), Error, "set tls.mode: disabled");
 });
 
 test("A new release keeps its certificates in each upgrade", () => {

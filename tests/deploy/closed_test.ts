@@ -27,10 +27,8 @@ const ready = " is ready";
 const health = ["Check", "List", "Watch"].map((name) =>
   `https /grpc.health.v1.Health/${name}`
 );
-const probes = ["GET /healthz", "GET /readyz"];
-/** The page asks whether it must show its login, and a logout without a login does nothing. */
-const dashboard = ["GET /api/session", "POST /api/logout", ...probes];
-const closedRouter = { 50051: health, 9464: dashboard };
+const probes = ["https GET /healthz", "https GET /readyz"];
+const closedRouter = { 50051: health, 9464: probes };
 const closedSidecar = { 9091: health, 9464: probes };
 
 /** Fails unless the machine listens on just these ports, and each gives the stranger just these answers. */
@@ -44,11 +42,26 @@ async function assertAnswers(
   );
   const addresses = [...ports].map((port) => `${machine.address}:${port}`);
   const printed = await stranger.output(
-    `${denoRun} ${root}tests/deploy/stranger.ts ${addresses.join(" ")}`,
+    `${denoRun} --unsafely-ignore-certificate-errors ${root}tests/deploy/stranger.ts ${
+      addresses.join(" ")
+    }`,
   );
   assertEquals(
     JSON.parse(printed.replaceAll(`${machine.address}:`, "")),
     expected,
+  );
+}
+
+/** Asks as kubelet does, which verifies no certificate. */
+async function assertProbesPass(kubelet: Machine, pod: Machine, container) {
+  const urls = ["startup", "liveness", "readiness"].map((kind) => {
+    const { scheme = "HTTP", path } = container[`${kind}Probe`].httpGet;
+    return `${scheme}://${pod.address}:9464${path}`;
+  });
+  await kubelet.output(
+    `deno eval --unsafely-ignore-certificate-errors 'for (const url of Deno.args) if (!(await fetch(url)).ok) Deno.exit(1)' ${
+      urls.join(" ")
+    }`,
   );
 }
 
@@ -214,6 +227,9 @@ test(
     assertEquals(await machine.output("ls volumes/data"), "");
     const first = await machine.start(command, ready, env);
     await assertAnswers(stranger, machine, closedRouter);
+    const check = JSON.parse(all(/^ +CMD (.+)$/gm, file("Dockerfile"))[0]!)
+      .map((word) => `"${word}"`).join(" ");
+    await machine.output(check);
 
     const applier = await machines.add(2);
     assertEquals(pipeline.volumes.at(-1), "data:/data:ro");
@@ -241,6 +257,13 @@ test(
     await machine.output("conveyor access init", env);
     await machine.start(command, ready, env);
     assertStringIncludes(await machine.output("conveyor list", env), "ticks");
+
+    const waived = await machines.add(3);
+    await waived.start(
+      "conveyor serve --tokens disabled --tls disabled",
+      ready,
+    );
+    await waived.output(check);
   },
 );
 
@@ -267,6 +290,7 @@ test(
     });
     await machine.start(command, ready, env);
     await machine.output("conveyor nodes", env);
+    await assertProbesPass(stranger, machine, pod.containers[0]);
     await assertAnswers(stranger, machine, { ...closedRouter, 50052: [] });
   },
 );
@@ -284,6 +308,7 @@ test(
     );
     const job = await router.start(command, ready, env);
     await assertAnswers(stranger, router, { ...closedRouter, 50052: [] });
+    await assertProbesPass(stranger, router, pod.containers[0]);
     router.write(
       "numbers.yaml",
       "id: numbers\nenabled: true\nstages: [{ id: in, source: numbers }, { id: out, connector: log }]\nedges: [in -> out]",
@@ -297,6 +322,7 @@ test(
       const { env } = await container(machine, spec, sidecar, secrets, router);
       await machine.start(sidecar.args.join(" "), ready, env);
       await assertAnswers(stranger, machine, closedSidecar);
+      await assertProbesPass(stranger, machine, sidecar);
       if (kind !== "job") continue;
       // The other container has a file system of its own.
       const [producer] = spec.containers, files = await machines.add(9);

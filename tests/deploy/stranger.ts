@@ -5,6 +5,7 @@
  */
 import { once } from "node:events";
 import { connect } from "node:http2";
+import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import { routeNames } from "../../lib/router/dashboard/route_names.ts";
 import * as services from "../../proto/services.ts";
 
@@ -14,6 +15,10 @@ const methods = Object.values(services).flat().flatMap((service) =>
   .map(({ path }) => path);
 const routes = [
   ...Object.keys(routeNames),
+  ...Object.keys(pageFiles).map((path) => `GET ${path}`),
+  "GET /login",
+  "GET /unknown",
+  "POST /healthz",
   "GET /metrics",
   "GET /healthz",
   "GET /readyz",
@@ -21,16 +26,15 @@ const routes = [
 /** PermissionDenied, Unimplemented and Unauthenticated. */
 const refusals = ["7", "12", "16"];
 
-async function answeredRoutes(address: string): Promise<string[]> {
-  const origin = `http://${address}`;
+/** Only 401 is a refusal. A gRPC port answers each route with 415. */
+async function answeredRoutes(origin: string): Promise<string[]> {
   const answered = await Array.fromAsync(routes, async (route) => {
     const [method, path] = route.split(" ");
-    const response = await fetch(origin + path, { method, headers: { origin } })
+    const response = await fetch(origin + path, { method })
       .catch(() => undefined);
     await response?.body?.cancel();
-    return response && ![401, 403, 404, 405].includes(response.status)
-      ? [route]
-      : [];
+    const isRefused = !response || [401, 415].includes(response.status);
+    return isRefused ? [] : [`${origin.split(":")[0]} ${route}`];
   });
   return answered.flat();
 }
@@ -40,7 +44,7 @@ function isRefusal(call): Promise<boolean> {
   return new Promise((resolve) => {
     const onHeaders = ({ ":status": http = 200, "grpc-status": status }) => {
       // The HTTP port speaks HTTP/2 too.
-      if (http !== 200) resolve([404, 405].includes(http));
+      if (http !== 200) resolve(http === 401);
       if (status !== undefined) resolve(refusals.includes(status));
     };
     call.on("response", onHeaders).on("trailers", onHeaders);
@@ -75,7 +79,8 @@ async function answeredMethods(url: string): Promise<string[]> {
 }
 
 const answers = await Array.fromAsync(Deno.args, async (address) => [address, [
-  ...await answeredRoutes(address),
+  ...await answeredRoutes(`http://${address}`),
+  ...await answeredRoutes(`https://${address}`),
   ...await answeredMethods(`http://${address}`),
   ...await answeredMethods(`https://${address}`),
 ]]);

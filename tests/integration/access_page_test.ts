@@ -93,6 +93,10 @@ testOrSkip(
       3,
     );
 
+    await own.output(
+      `deno eval --unsafely-ignore-certificate-errors 'const headers = { authorization: "Bearer " + Deno.args[0] };
+      Deno.exit((await fetch("https://10.0.0.1:9464/metrics", { headers })).ok ? 0 : 1)' $(cat access/operator/token)`,
+    );
     const tokens = await own.output("cat access/*/token checkout.token");
     const seen = packets();
     assert(seen.length > 100_000);

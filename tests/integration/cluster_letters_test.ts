@@ -152,7 +152,7 @@ Deno.test("no dead letter is lost when each of three routers is replaced in turn
   assertEquals(await json(asked, "letters"), []);
 });
 
-Deno.test("a router that is gone is named with its dead letters, and their loss is a gap", async () => {
+Deno.test("a router that is gone is named with its dead letters, and the loss of both copies is a gap", async () => {
   await using cluster = await RouterCluster.start(3);
   const [one, two, three] = cluster.nodes as [
     RouterNode,
@@ -164,17 +164,17 @@ Deno.test("a router that is gone is named with its dead letters, and their loss 
   await Promise.all(cluster.nodes.map((each) => push(cluster, each, each.id)));
   await reported(one, [1, 2, 3]);
 
-  await three.kill();
-  await until(async () =>
-    (await at(one, "backup", "restore", "early")).code === 0
-  );
-  await two.kill();
+  // Router 3 has the spares of router 2.
+  await Promise.all([two.kill(), three.kill()]);
   for (const name of ["letters.kv", "letters.kv-wal", "letters.mark"]) {
     await Deno.remove(`${cluster.folder}/2/${name}`);
   }
   two.start();
   await two.ready();
-  await until(async () => (await at(one, "gaps")).stdout.includes("Router 2"));
+  await until(async () =>
+    (await at(one, "backup", "restore", "early")).code === 0
+  );
+  assertEquals(await json(one, "gaps"), []);
 
   const seen = await at(two, "letters");
   assertEquals(seen.code, 69);
@@ -186,7 +186,7 @@ Deno.test("a router that is gone is named with its dead letters, and their loss 
   await until(async () => (await at(one, "nodes", "transfer", "1")).code === 0);
   const refused = await at(one, "nodes", "remove", "3");
   assertEquals(refused.code, 78);
-  assertMatch(refused.stderr, /^Cannot move 3 dead letters away from node 3/);
+  assertMatch(refused.stderr, /^Cannot move 2 dead letters away from node 3/);
   const [, advice] = /"conveyor (.+)"/.exec(refused.stderr)!;
   assertEquals(
     (await at(one, ...advice!.split(" "))).stdout,
@@ -195,20 +195,20 @@ Deno.test("a router that is gone is named with its dead letters, and their loss 
   const gaps = await json(two, "gaps");
   assertEquals(gaps.map(({ what }: { what: string }) => what), [
     "Router 2 has lost the file with 2 dead letters",
-    "Router 3 was removed with 3 dead letters",
   ]);
   assert(
-    (await at(two, "status")).stdout.includes("removed with 3 dead letters"),
+    (await at(two, "status")).stdout.includes("file with 2 dead letters"),
   );
   assertEquals((await at(two, "gaps", "accept", "p")).code, 0);
   assertEquals(await json(one, "gaps"), []);
+  await reported(one, [4, 0]);
   assertSays(
-    await at(two, "letters", "discard", "--all"),
-    "1 dead letters discarded\n",
+    await at(two, "letters", "discard", "--all", "--yes"),
+    "4 dead letters discarded\n",
   );
 });
 
-Deno.test("a repeated move stores the dead letters once that a kill has left on both routers, and an older store is a gap", async () => {
+Deno.test("a repeated move stores the dead letters once that a kill has left on both routers, and an older store loses none", async () => {
   await using cluster = await RouterCluster.start(2);
   const [one, two] = cluster.nodes as [RouterNode, RouterNode];
   const { folder } = cluster;
@@ -228,11 +228,10 @@ Deno.test("a repeated move stores the dead letters once that a kill has left on 
     assertEquals(moved, [{ nodeId: 2n, count: 3n }]);
     await reported(two, [0, 3]);
   };
-  await restartWith(`${folder}/1`, folder);
-  await reported(one, [3, 0]);
-  await move();
-  // The earlier files are those of a router that was killed before it deleted its copies.
-  await restartWith(folder, `${folder}/1`);
+  // As if router 1 had been killed before it deleted its copies.
+  await using here = await DeadLetterClient.connect(one.url);
+  await using there = await DeadLetterClient.connect(two.url);
+  await there.keep(await Array.fromAsync(here.list()));
   await reported(one, [3, 3]);
   await move();
   assertEquals(await json(one, "gaps"), []);
@@ -240,13 +239,8 @@ Deno.test("a repeated move stores the dead letters once that a kill has left on 
   await restartWith(`${folder}/1`, folder);
   await push(cluster, one, 2);
   await restartWith(folder, `${folder}/1`);
-  await reported(one, [0, 3]);
-  assertEquals(
-    (await json(one, "gaps")).map(({ what }: { what: string }) => what),
-    [
-      "Router 1 has only an older copy of the file with 2 dead letters",
-    ],
-  );
+  await reported(one, [0, 5]);
+  assertEquals(await json(one, "gaps"), []);
 });
 
 Deno.test("--scope named keeps a command to the named routers, and a router reports its number when it stops", async () => {
@@ -262,7 +256,8 @@ Deno.test("--scope named keeps a command to the named routers, and a router repo
   const named = ["--all", "--scope", "named"];
   const replayed = await at(one, "letters", "replay", ...named);
   assertMatch(replayed.stdout, /\n0 settled, 2 kept\n$/);
-  const discard = (...args: string[]) => at(one, "letters", "discard", ...args);
+  const discard = (...args: string[]) =>
+    at(one, "letters", "discard", "--yes", ...args);
   assertSays(await discard(...named), "2 dead letters discarded\n");
   assertSays(await discard("--all"), "4 dead letters discarded\n");
 
@@ -273,8 +268,9 @@ Deno.test("--scope named keeps a command to the named routers, and a router repo
   }
   assertMatch(
     (await at(one, "nodes", "remove", "3")).stderr,
-    /^Cannot move 1 dead letter away from node 3/,
+    /^Node 3 does not answer, so another router adopts/,
   );
+  await reported(one, [1, 0]);
   assertSays(
     await at(one, "nodes", "add", "4", "127.0.0.1:1"),
     'node 4 added without a vote; give it one with "nodes promote"\n',

@@ -6,7 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "@conveyor/grpc";
 import { notLeader } from "../../lib/metadata/consensus/not_leader.ts";
 import { noQuorum } from "../../lib/metadata/consensus/refusal.ts";
-import { adminService } from "../../proto/services.ts";
+import { jointService } from "../../proto/services.ts";
 import { served } from "../fixtures/net/served.ts";
 import { assertSays, ctl, withRouter } from "../fixtures/process/ctl.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
@@ -114,7 +114,7 @@ Deno.test("ctl lists services, offsets and dead letters, and replays and discard
     ...[id, second].sort().map((each) => `dead letter "${each}" settled`),
   ]);
   assertSays(
-    await run("letters", "discard", "--all"),
+    await run("letters", "discard", "--all", "--yes"),
     "1 dead letters discarded\n",
   );
   assertEquals(await json("letters"), []);
@@ -202,9 +202,9 @@ Deno.test("ctl reports at once that a cluster has no leader, and asks each route
     asked++;
     throw noQuorum(notLeader(undefined));
   };
-  await using one = await served(adminService, { enablePipeline: leaderless });
-  await using other = await served(adminService, {
-    enablePipeline: leaderless,
+  await using one = await served(jointService, { changePipelines: leaderless });
+  await using other = await served(jointService, {
+    changePipelines: leaderless,
   });
   const { code, stderr } = await ctl([
     ...["enable", "line", "--router", `${one.url},${other.url}`],

@@ -193,7 +193,10 @@ Deno.test("a dead letter that another process sends several times is stored once
   await letters.keep([letter(3)]);
   const { count, bytes } = await letters.stats();
   assertEquals(count, 4n);
-  assertEquals(await letters.discard({ pipelineId: "line" }), 4n);
+  assertEquals(
+    await letters.discard({ pipelineId: "line" }, { yes: true }),
+    4n,
+  );
   assert(bytes > 0n && (await letters.stats()).bytes === 0n);
   // A dead letter with a time in the future must not be listed before later ones.
   const ahead = "ffffffffffff-000000-4503599627370497";

@@ -87,7 +87,7 @@ Deno.test("serve applies its folder at the start and on SIGHUP, and a wrong file
     await using admin = await AdminClient.connect(router.url, as);
     await admin.disablePipeline("a");
     await using letters = await DeadLetterClient.connect(router.url, as);
-    await letters.discard({ pipelineId: "a" });
+    await letters.discard({ pipelineId: "a" }, { yes: true });
     await router.process.line(
       "action=letters discard discarded=0 pipeline=a by=operator",
     );

@@ -135,8 +135,9 @@ Deno.test("every method of every service answers through a follower and through 
     const unanswered = paths.filter((path) => !called.get(path));
     assertEquals(paths.filter((path) => !called.has(path)), []);
     assertEquals(unanswered, [
-      // It answers only for a connector that knows times.
+      // These answer only for a connector that knows times.
       "/conveyor.checkpoint.CheckpointService/ResetSourceToTime",
+      "/conveyor.checkpoint.CheckpointService/ResetSourceForSinks",
       ...Object.values(raft.methods).map(({ path }) => path),
       // It answers only for a blocked record.
       "/conveyor.router.DeadLetters/SetAside",

@@ -75,7 +75,8 @@ Deno.test("the page of copy works as written", () =>
 Deno.test("the page of once works as written", () =>
   inFolder(async (folder) => {
     const shell = new Shell(folder, withCommand), page = "docs/tasks/once.md";
-    const [load, resume, replay, correct] = blocksOf(page, "sh");
+    const [load, resume] = blocksOf(page, "sh");
+    const [replay, correct] = blocksOf("docs/tasks/letters.md", "sh").slice(-2);
     assertPrints(await shell.output(`exec 2>&1\n${load}`), page);
     await shell.output(resume!);
     await shell.output(`echo 3,many >> stock.csv

@@ -1,6 +1,6 @@
 /** Goal: a secret that is written into a pipeline reaches only those who may apply one, also after its removal. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { AdminClient } from "@conveyor/grpc";
+import { AdminClient, DeadLetterClient } from "@conveyor/grpc";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -129,4 +129,35 @@ Deno.test("the status has no written secret that a server quotes", async () => {
   assertStringIncludes(trouble, "Bearer ***");
   assert(!trouble.includes("marked"), trouble);
   await admin.deletePipeline("shop", true);
+});
+
+Deno.test("a dead letter has no written secret that a server quotes", async () => {
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    ({ headers }) =>
+      new Response(`${headers.get("authorization")} is wrong`, { status: 422 }),
+  );
+  await using router = await EmbeddedRouter.start();
+  const url = `http://127.0.0.1:${server.addr.port}/`;
+  const headers = { Authorization: "Bearer marked333" };
+  const stages = [
+    { id: "in", connector: { generate: { count: 1 } } },
+    {
+      id: "out",
+      connector: { http: { url, headers } },
+      on_error: "dead_letter",
+    },
+  ];
+  await router.apply(
+    JSON.stringify({ id: "shop", enabled: true, stages, edges: ["in -> out"] }),
+  );
+  await using letters = await DeadLetterClient.connect(router.url);
+  let text = "";
+  await until(async () => {
+    const listed = await Array.fromAsync(letters.list({}));
+    text = Deno.inspect(listed, { depth: 9, strAbbreviateSize: 999 });
+    return listed.length > 0;
+  });
+  assertStringIncludes(text, "*** is wrong");
+  assert(!text.includes("marked"), text);
 });

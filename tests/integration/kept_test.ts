@@ -120,20 +120,16 @@ async function scaleDown(pods: Pods): Promise<void> {
   await pods.push(4, "p", texts("c", 1));
   await pods.stop(4, "SIGKILL");
   await pods.stop(5, "SIGKILL");
-  await until(async () => !/^7 /m.test(await pods.say("nodes")));
-  assertMatch(await pods.holders(), / 6:1$/);
-  assertMatch(await pods.say("nodes"), /1 dead letter of p/);
-  assertEquals(await pods.say("gaps", "-o", "json"), "[]\n");
-
-  await pods.say("nodes", "remove", "6", "--lose-dead-letters");
-  assertMatch(await pods.say("gaps"), /Router 6 was removed with 1 dead/);
-  await pods.say("gaps", "accept", "p");
+  assertMatch(await pods.holders(), / 6:1/);
+  await until(async () => !/^[67] /m.test(await pods.say("nodes")));
   await pods.start(4);
-  await until(async () => (await pods.holders()).endsWith(" 8:1"));
+  await until(async () => (await pods.holders()).endsWith(" 8:0"));
+  assertEquals(await pods.say("gaps", "-o", "json"), "[]\n");
   await pods.apply("p", out);
   await until(async () => {
     await pods.say("letters", "replay", "--all");
-    return !/:[1-9]/.test(await pods.holders());
+    return !/:[1-9]/.test(await pods.holders()) &&
+      pods.lines("out.jsonl").length > 530;
   });
   assertEquals(
     pods.lines("out.jsonl").sort(),

@@ -123,7 +123,7 @@ Deno.test("a dead letter above the message limit is listed, read by its id, and 
   ]);
   assertEquals(await client.get(letters[1]!.deadLetterId), letters[1]);
   isOpen = true;
-  await Array.fromAsync(client.replay({ pipelineId: "line" }));
+  await Array.fromAsync(client.replay({ pipelineId: "line" }, { force: true }));
   assertEquals(
     stored.toSorted((a, b) => a - b),
     sizes.toSorted((a, b) => a - b),

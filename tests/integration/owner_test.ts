@@ -22,15 +22,18 @@ import { TailClient } from "../../clients/tail_client.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { ownerKey } from "../../lib/base/metadata_keys.ts";
 import { ownerTrailer } from "../../lib/net/access/owner_file.ts";
+import { newRouterSecret } from "../../lib/net/access/router_secret.ts";
 import { Channel } from "../../lib/net/channel.ts";
 import { onlyItem } from "../../lib/net/only_item.ts";
 import { RpcServer } from "../../lib/net/rpc/server.ts";
 import {
   backupService,
   clusterService,
+  foundingService,
   lettersService,
   placementService,
   recordTailService,
+  sidecarDataService,
 } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
@@ -115,7 +118,7 @@ testOrSkip(
     const open = ["status", "list", save("plain", { sink: "mine" })];
     const closed = [
       "letters list",
-      "letters discard --pipeline payroll",
+      "letters discard --pipeline payroll --yes",
       "tail payroll/s0",
       "backup create b",
       "dashboard",
@@ -149,22 +152,62 @@ testOrSkip(
   },
 );
 
-test("a router that is alone refuses the calls of routers, and each call for records", async () => {
-  await using site = await startSite();
-  await using channel = await connect(site.url);
-  for (
-    const method of [
-      clusterService.methods.propose,
-      placementService.methods.runStep,
-      placementService.methods.checkStages,
-      recordTailService.methods.getStageErrors,
-      lettersService.methods.get,
-      backupService.methods.restoreSnapshot,
-    ]
-  ) {
-    const call = channel.unary(method, {}, tokenless);
-    await rejection(call, Code.PermissionDenied);
-  }
+for (const size of [1, 2]) {
+  test(`the routers' own calls and each call for records need the token, with ${size} routers`, async () => {
+    await using site = await startSite(size);
+    const { runStep, checkStages, callStage, getKeys } =
+      placementService.methods;
+    for (const { url } of site.routers) {
+      await using channel = await connect(url);
+      for (
+        const method of [
+          clusterService.methods.propose,
+          clusterService.methods.addNode,
+          runStep,
+          checkStages,
+          callStage,
+          getKeys,
+          sidecarDataService.methods.setAsideHere,
+          recordTailService.methods.getStageErrors,
+          lettersService.methods.get,
+          backupService.methods.restoreSnapshot,
+        ]
+      ) {
+        const call = channel.unary(method, {}, tokenless);
+        await rejection(call, Code.PermissionDenied);
+      }
+      const metadata = { authorization: `Bearer ${newRouterSecret()}` };
+      await rejection(
+        channel.unary(runStep, {}, { metadata }),
+        Code.Unavailable,
+      );
+    }
+  });
+}
+
+test("a router joins the founders only if it can read the owner's token", async () => {
+  const folder = Deno.makeTempDirSync();
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const [founder, further] = freePorts(2).map((port) => `127.0.0.1:${port}`);
+  const start = (address: string) =>
+    stack.use(
+      new RouterServer({
+        grpcAddr: "127.0.0.1:0",
+        httpAddr: "",
+        raftAddr: address,
+        advertiseAddr: address,
+        founders: [founder],
+        dataDir: `${folder}/${address.split(":")[1]}`,
+        settings: { drainTimeoutMs: 1 },
+      }),
+    ).start();
+  await start(founder);
+  await using channel = await connect(`http://${founder}`);
+  const request = { address: `http://${further}` };
+  const call = channel.unary(foundingService.methods.join, request, tokenless);
+  await rejection(call, Code.PermissionDenied);
+  await start(further);
 });
 
 test("the grants of the flags need no token, and the others do", async () => {
@@ -277,6 +320,16 @@ test("a cluster and its sidecar need no file of each other, and lend no rights",
     if (answered.add(sidecarId || `${nodeId}`).size === 3) break;
   }
 
+  await using toPod = await connect(pod);
+  const record = { pipelineId: "own", recordName: "none" };
+  const { setAsideHere } = sidecarDataService.methods;
+  await rejection(toPod.unary(setAsideHere, record), Code.PermissionDenied);
+  // Each router and the sidecar answer the router that asks for the owner.
+  await rejection(
+    toPod.unary(lettersService.methods.setAside, record),
+    Code.NotFound,
+  );
+
   // A channel repeats no call of this kind, and it sends no header at all.
   const tail = { ...recordTailService.methods.tail, kind: "bidi" } as const;
   for (const each of [pod, ...routers.map((it) => it.url)]) {
@@ -311,4 +364,23 @@ test("the dashboard shows records only after a link, which logs in once", async 
   );
   assertMatch(await get(link.slice(site.origin.length)), /^401 .*was used/);
   assertMatch(await get("/login"), /^401/);
+});
+
+test("a sidecar with only its own token shows no records to another user", async () => {
+  await using site = await startSite(1, { access: { tokensDisabled: true } });
+  await using sidecar = new Sidecar({
+    sidecarId: "pod",
+    routers: [site.url],
+    grpcAddr: "127.0.0.1:0",
+    services: [{ name: "own", type: "source" }],
+    settings: { access: { nodeToken: "own-token" } },
+  });
+  await using channel = await connect(`http://${(await sidecar.start()).grpc}`);
+  const ask = (authorization: string) =>
+    channel.unary(recordTailService.methods.getStageErrors, {
+      pipelineId: "own",
+      stageId: "s0",
+    }, { metadata: { authorization } });
+  await rejection(ask("None"), Code.PermissionDenied);
+  await ask("Bearer own-token");
 });

@@ -10,9 +10,15 @@ import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { Recipe, sectionsOf } from "../fixtures/manual/recipe.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
 
 const pipelines = "docs/tasks/pipelines.md";
 const firstYaml = (page: string) => blocksOf(page, "yaml")[0]!;
+const letterSink = await blockUnder(
+  "docs/tasks/letters.md",
+  "Send them to a sink",
+  "yaml",
+);
 /** This section needs a router, so it has its own test. */
 const sharedSources = sectionsOf(readSource(pipelines)).get("Shared sources")!;
 
@@ -53,7 +59,7 @@ Deno.test("the stages of the manual filter duplicates, look up rows and keep dea
     reader.write(
       "p.yaml",
       `id: p
-${(await yamlUnder("Dead letters")).replace("/mnt/backed-up/", "")}
+${letterSink.replace("/mnt/backed-up/", "")}
 stages:
 - { id: in, connector: { file: { path: in.jsonl } } }
 ${await yamlUnder("Duplicates")}
@@ -94,3 +100,17 @@ edges: [in -> out]`);
     'pipeline "billing" enabled',
   ]);
 });
+
+Deno.test("the page about a new version runs staging, a canary and its end", () =>
+  inFolder(async (folder) => {
+    const page = "docs/tasks/rollout.md";
+    const [hook, grpc] = freePorts(2);
+    const withPorts = (text) =>
+      text.replaceAll("8080", `${hook}`).replaceAll("50051", `${grpc}`);
+    const env = { ...withCommand, CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}` };
+    await using reader = new Recipe(withPorts(readSource(page)), folder, env);
+    const [pipeline, cases] = blocksOf(page, "yaml");
+    reader.write("prices.yaml", withPorts(pipeline));
+    reader.write("prices.test.yaml", cases);
+    await reader.run();
+  }));

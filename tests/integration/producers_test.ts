@@ -208,6 +208,66 @@ Deno.test("a record whose ack was lost is a duplicate, and no error", async () =
   assertEquals([status, stored], [AckStatus.Duplicate, [1]]);
 });
 
+/** A producer whose stream breaks once, in place of the answer to each push. */
+async function unluckyProducer(url: string, place: typeof places[number]) {
+  const proxy = new TcpProxy(Number(new URL(url).port));
+  let losesAck = false;
+  proxy.tamperAnswers = (bytes) => {
+    // An ack names its source.
+    if (!losesAck || !new TextDecoder().decode(bytes).includes("numbers")) {
+      return;
+    }
+    losesAck = false;
+    throw new Error("cut");
+  };
+  const source = place === "router"
+    ? await SourceClient.connect(proxy.url, "numbers")
+    : await SourceClient.connectToSidecar(proxy.url, "numbers");
+  return {
+    async push(records: ReturnType<typeof night>) {
+      losesAck = true;
+      try {
+        return await source.push(records);
+      } finally {
+        assert(!losesAck, "no ack was lost");
+      }
+    },
+    source,
+    async [Symbol.asyncDispose]() {
+      await source.close();
+      await proxy[Symbol.asyncDispose]();
+    },
+  };
+}
+
+for (const place of places) {
+  Deno.test(`a lost answer about a used number hides no record at a ${place}`, async () => {
+    await using shop = await startShop();
+    const url = place === "router" ? shop.url : await shop.pod();
+    await using monday = await unluckyProducer(url, place);
+    await monday.push(night(10));
+    await monday.push(night(10));
+    await assertRejects(() => monday.push(night(20)), PushError, "used before");
+    await monday.source.close();
+    assertEquals(shop.stored, [10, 11]);
+
+    await using tuesday = await unluckyProducer(url, place);
+    await tuesday.push(night(20));
+    assertEquals([shop.stored, shop.keys.size], [[10, 11, 20, 21], 4]);
+  });
+}
+
+Deno.test("records that a pause has rejected pass later, although their answer is lost", async () => {
+  await using shop = await startShop();
+  await using producer = await unluckyProducer(shop.url, "router");
+  const admin = await shop.admin();
+  await admin.disablePipeline("line", false);
+  await assertRejects(() => producer.source.push(night(10)), PushError);
+  await admin.enablePipeline("line");
+  await producer.push(night(10));
+  assertEquals(shop.stored, [10, 11]);
+});
+
 Deno.test("a plain producer's settled number is not delivered again", async () => {
   await using shop = await startShop();
   const channel = await shop.connect(), sourceId = "numbers";

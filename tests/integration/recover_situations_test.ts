@@ -91,7 +91,7 @@ test("a running router of --join survives, and a new one joins it as the command
   assertEquals(await membersAt(fifth), ["4 leader", "5 follower"]);
 });
 
-test("the survivor keeps its dead letters, and those of a lost member become a gap", async () => {
+test("the survivor keeps its dead letters and adopts its spares, and the other dead letters become a gap", async () => {
   await using api = new LoopbackApi(() => new Response("", { status: 422 }));
   await using cluster = await threeWithOrders();
   const [one, two, survivor] = cluster.nodes,
@@ -99,7 +99,7 @@ test("the survivor keeps its dead letters, and those of a lost member become a g
   const sink = on("http", { url: api.url, dead_letter_statuses: [422] });
   await cluster.apply(chainOf("refused", [{ source: "in" }, sink]));
   await Deno.writeTextFile(file, '{"n":1}\n');
-  for (const node of [one, survivor]) await ask(node, "push", "in", "-f", file);
+  for (const node of cluster.nodes) await ask(node, "push", "in", "-f", file);
   await one.stop();
   await assertKnows(survivor, "refused");
   await Promise.all([two.kill(), survivor.kill()]);
@@ -107,8 +107,9 @@ test("the survivor keeps its dead letters, and those of a lost member become a g
   await cluster.restart([survivor], {});
   const lost = "Router 1 was removed with 1 dead letter";
   await until(async () => (await ask(survivor, "gaps")).stdout.includes(lost));
+  await survivor.process.line("Dead letters adopted node=2");
   const { stdout } = await ask(survivor, "letters", "list", "-o", "json");
-  assertEquals(JSON.parse(stdout).length, 1);
+  assertEquals(JSON.parse(stdout).length, 2);
 });
 
 test("empty routers that found the same cluster again raise an alert on both sides, and its advice ends it", async () => {

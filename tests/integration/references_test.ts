@@ -5,6 +5,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
+import { serveTransform } from "@conveyor/grpc/connector";
+import { registered } from "../fixtures/services/registered.ts";
 
 function ticks(count: string): string {
   return `id: ticks
@@ -48,23 +50,24 @@ enabled: true
 stages:
   - { id: in, source: in }
   - id: poll
+    config: { mixed: "$\${env:A} \${env:JOB_PIN}" }
     function:
       every: 1h
       secrets: { token: "${token}" }
       code: |
-        export default (_, { secrets }) => {
+        export default (_, { config, secrets }) => {
           console.log("polls with", secrets.token);
-          return { records: [{ text: "polled " + secrets.token.length }] };
+          return { records: [{ text: ["polled", secrets.token.length, config.mixed.slice(0, 10)].join(" ") }] };
         };
   - id: sign
-    config: { old: "\${env:JOB_KEY}" }
+    config: { old: "$\${env:JOB_KEY}", key: "\${env:JOB_PIN}" }
     function:
       secrets: { token: "Bearer ${token}", pem: "\${file:keys/pem}" }
       code: |
         export default ({ text }, { config, secrets }) => {
-          console.log("signs with", secrets.token.slice(7), secrets.pem);
+          console.log("signs with", secrets.token.slice(7), secrets.pem, config.key);
           if (text === "bad") throw new Error(secrets.token);
-          return { text: [text, secrets.token.length, config.old].join() };
+          return { text: [text, secrets.token.length, config.old, config.key.length].join() };
         };
   - { id: out, connector: log }
 edges: [in -> sign -> out, poll -> out]
@@ -74,7 +77,7 @@ edges: [in -> sign -> out, poll -> out]
 Deno.test("a function gets its secrets within the grants, and they are in no log, store or dead letter", async () => {
   await using router = await HostedRouter.start({
     args: ["--connector-env", "JOB_*", "--connector-dirs", "keys"],
-    env: { JOB_KEY: "hunter2", OTHER: "hunter2" },
+    env: { JOB_KEY: "hunter2", JOB_PIN: "hunter55", OTHER: "hunter2" },
   });
   const { folder } = router;
   Deno.mkdirSync(`${folder}/keys`);
@@ -82,13 +85,17 @@ Deno.test("a function gets its secrets within the grants, and they are in no log
   Deno.writeTextFileSync(`${folder}/lines`, "good\nbad\n");
   const { stderr } = await router.tryApply(signed("${env:OTHER}"));
   assertEquals(stderr.match(/--connector-env=OTHER/g)?.length, 2, stderr);
-  const warnings = await router.apply(signed("${env:JOB_KEY}"));
-  assertStringIncludes(warnings, 'config "old" as text, not its value: move');
+  await router.apply(signed("${env:JOB_KEY}"));
 
   await router.ctl("push", "in", "-f", "lines");
   await until(() => router.logged.length === 2);
-  assertEquals(router.logged.sort(), ["good,14,${env:JOB_KEY}", "polled 7"]);
-  await router.process.line("signs with ${env:JOB_KEY} ${file:keys/pem}");
+  assertEquals(router.logged.sort(), [
+    "good,14,${env:JOB_KEY},8",
+    "polled 7 ${env:A} h",
+  ]);
+  await router.process.line(
+    "signs with ${env:JOB_KEY} ${file:keys/pem} ${env:JOB_PIN}",
+  );
   await router.process.line("polls with ${env:JOB_KEY}");
   const { stdout } = await router.ctl("letters", "list");
   assertStringIncludes(stdout, "Bearer ${env:JOB_KEY}");
@@ -100,3 +107,44 @@ Deno.test("a function gets its secrets within the grants, and they are in no log
     ![stored, ...router.process.lines].some((it) => it.includes("hunter")),
   );
 });
+
+for (const way of ["name", "address"]) {
+  Deno.test(`a service with its ${way} gets the values of its config within the grants, and its errors hide them`, async () => {
+    await using router = await HostedRouter.start({
+      args: ["--connector-env", "JOB_*"],
+      env: { JOB_KEY: "hunter2", OTHER: "hunter2" },
+    });
+    const configs = [];
+    await using service = await serveTransform((record, { config }) => {
+      configs.push({ ...config });
+      if (new TextDecoder().decode(record.payload) === "good") return record;
+      throw Object.assign(new Error(`no ${config.key}`), { permanent: true });
+    }, registered(router.url, "sign"));
+    const target = way === "name"
+      ? "sign"
+      : `{ url: "http://${service.address}" }`;
+    const file = (name) =>
+      `id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: sign
+    transform: ${target}
+    config: { key: "\${env:${name}}", text: "$\${env:A}", plain: b }
+  - { id: out, connector: log }
+edges: [in -> sign -> out]
+`;
+    const { stderr } = await router.tryApply(file("OTHER"));
+    assertStringIncludes(stderr, "--connector-env=OTHER");
+    await router.apply(file("JOB_KEY"));
+    const again = await router.tryApply(file("JOB_KEY"));
+    assertStringIncludes(again.stdout, "unchanged");
+    Deno.writeTextFileSync(`${router.folder}/lines`, "good\nbad\n");
+    await router.ctl("push", "in", "-f", "lines");
+    await until(() => router.logged.length === 1);
+    assertEquals(configs[0], { key: "hunter2", text: "${env:A}", plain: "b" });
+    const { stdout } = await router.ctl("letters", "list");
+    assertStringIncludes(stdout, "no ${env:JOB_KEY}");
+    assert(!router.process.lines.join().includes("hunter"));
+  });
+}

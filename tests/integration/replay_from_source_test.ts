@@ -71,8 +71,12 @@ async function begin(
     /** Stores the dead letter again, without the source's record. */
     makeOld: async () => {
       const [letter] = await Array.fromAsync(letters.list());
-      await letters.discard({ pipelineId: "line" });
-      await letters.keep([{ ...letter, deadLetterId: "" }]);
+      await letters.discard({ pipelineId: "line" }, { yes: true });
+      await letters.keep([{
+        ...letter,
+        deadLetterId: "",
+        sourceRecord: undefined,
+      }]);
     },
     [Symbol.asyncDispose]: () => setup[Symbol.asyncDispose](),
   };

@@ -57,8 +57,14 @@ Deno.test({
     assertEquals(numbersOf(kept), hundreds);
     const ids = kept.slice(0, 4).map(({ deadLetterId }) => deadLetterId);
     assertEquals(await letters.discard({ deadLetterIds: ids }), 4n);
-    assertEquals(await letters.discard({ pipelineId: "other" }), 0n);
-    assertEquals(await letters.discard({ pipelineId: "line" }), 6n);
+    assertEquals(
+      await letters.discard({ pipelineId: "other" }, { yes: true }),
+      0n,
+    );
+    assertEquals(
+      await letters.discard({ pipelineId: "line" }, { yes: true }),
+      6n,
+    );
     assertEquals(await Array.fromAsync(letters.list()), []);
   },
 });

@@ -11,6 +11,7 @@ import {
 } from "@conveyor/grpc/connector";
 import type { Pipeline } from "../../clients/forms/pipeline.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
+import { runInProcess } from "../fixtures/process/in_process.ts";
 import {
   numberOf,
   numbers,
@@ -365,4 +366,44 @@ Deno.test("a pipeline that leaves one sink still collides at its other sink", as
   await applyWith({ sink: "book", own_keys: true });
   await (await setup.source()).push(ordersFrom(1));
   assertEquals([ledger.entries, archive.keys], [bothSides, producerKeys]);
+});
+
+Deno.test("a dry run names the stages that apply refuses until they state own_keys", async () => {
+  await using setup = await RouterSetup.start();
+  const { apply } = await booksOf(setup);
+  const path = `${setup.dataDir}/pipelines.yaml`;
+  const refusedIn = async (pipelines: object[], ...flags: string[]) => {
+    const texts = pipelines.map((each) => JSON.stringify(each));
+    Deno.writeTextFileSync(path, texts.join("\n---\n"));
+    const { stderr } = await runInProcess("conveyor", [
+      "apply",
+      "-f",
+      path,
+      ...flags,
+    ], {});
+    const found = stderr.matchAll(/pipeline "(\w+)":\s[^"]*own_keys must be/g);
+    return Array.from(found, ([, id]) => id);
+  };
+  const check = async (ids: string[], files: object[], ...flags: string[]) => {
+    const all = ["--router", setup.url, ...flags];
+    assertEquals(await refusedIn(files, "--dry-run", ...all), ids);
+    assertEquals(await refusedIn(files, "--diff", ...all), ids);
+    const yes = flags.length > 0 ? ["--yes"] : [];
+    assertEquals(await refusedIn(files, ...all, ...yes), ids);
+  };
+  const old = pipeline("old", ["debit"]), next = pipeline("next", ["credit"]);
+  assertEquals(await refusedIn([old, next], "--dry-run"), ["next"]);
+  await check(["next"], [old, next]);
+  await check(["next"], [next]);
+  await check(["old"], [pipeline("old", sides)]);
+  await check([], [next], "--prune");
+
+  // The first reader keeps its keys beside a later one, also under new ids.
+  await apply(pipeline("bonus", ["debit"], { sink: "book", own_keys: true }));
+  await apply(pipeline("audit", ["debit"], { sink: "book", own_keys: false }));
+  await check([], [{
+    ...pipeline("sales", ["credit"], { id: "book", was: "out", sink: "book" }),
+    was: "next",
+    edges: ["in -> credit -> book"],
+  }]);
 });

@@ -62,6 +62,11 @@ const ofRoutes: Record<Exclude<Route, "GET /api/live">, Expected> = {
   "GET /api/letters": { ...action, own: /shop refuses.*shop record/ },
   "GET /api/download": { ...action, own: /shop record/ },
   "POST /api/replay": { ...action, own: /"failed":[1-9]/ },
+  "GET /api/replays": {
+    ...action,
+    own: /"pipelines":\["shop/,
+    isNameless: true,
+  },
   "POST /api/discard": {
     ...action,
     own: /"discarded":[1-9]/,
@@ -202,6 +207,7 @@ async function triesAll(
     const ask = async (names: Parameters) => {
       const label = `${holder}: ${route} ${view} ${JSON.stringify(names)}`;
       const { status, text } = await login.ask(route, { view, ...names });
+      if (route === "POST /api/logout") await login.ask("POST /api/login");
       // Only an error may repeat a name of the request.
       const isError = status !== 200 || text.startsWith('{"records":[],');
       const rest = Object.values(isError ? names : {})

@@ -110,10 +110,11 @@ async function handleLetters(teams: TwoTeams, url: string): Promise<void> {
   teams.isPicky = false;
   assertMatch(await run(`letters replay ${own[0]}`), /^1 settled, 0 kept/m);
   assertMatch(await run("letters replay --all"), /^2 settled, 0 kept/m);
+  assertMatch(await run("letters replays"), /shop-/);
   teams.isPicky = true;
   await teams.pushToEach("shop-source", "shop-claims");
   assertMatch(await run(`letters discard ${(await ids())[0]}`), /^1 dead/);
-  assertMatch(await run("letters discard --all"), /^2 dead/);
+  assertMatch(await run("letters discard --all --yes"), /^2 dead/);
   assertEquals(await ids(), []);
 }
 

@@ -35,6 +35,22 @@ export const addressMutants: readonly Mutant[] = [{
     to: "undefined",
   }],
 }, {
+  name: "addresses: the HTTP port has no TLS",
+  job: "update/steps/closed",
+  edits: [{
+    file: "lib/net/access/guard.ts",
+    from: '"httpAddr", sockets, tls }',
+    to: '"httpAddr", sockets }',
+  }],
+}, {
+  name: "addresses: a stranger gets the dashboard's page",
+  job: "update/steps/closed",
+  edits: [{
+    file: "lib/router/dashboard/dashboard.ts",
+    from: "session.name === undefined && !session.mayRead",
+    to: "false",
+  }],
+}, {
   name: "addresses: a service of the kit takes every interface",
   job: "lib/kit/default_address",
   edits: [{

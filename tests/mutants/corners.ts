@@ -135,7 +135,7 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "lib/records/flow/drawn_graphs",
   edits: [{
     file: "lib/records/flow/calls/sink_call.ts",
-    from: "this.#settings.extendsKeys || sharesKey(parent)",
+    from: "extendsKeys || sharesKey(parent)",
     to: "sharesKey(parent)",
   }],
 }, {

@@ -64,7 +64,7 @@ export const diskMutants: readonly Mutant[] = [
   ...caughtBy(pods, "clones", [
     "a clone is believed",
     `${consensus}/peer_runs`,
-    "this.#runs.get(hello.nodeId) === hello.run",
+    "this.#runs.get(hello.nodeId)?.run === hello.run",
     "true",
   ], [
     "a member that runs is moved",

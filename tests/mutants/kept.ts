@@ -15,10 +15,10 @@ export const keptMutants: readonly Mutant[] = [{
 }, {
   name: "a dead letter is acked before the cluster knows of it",
   job: "lib/records/dead_letters/kv_dead_letters",
-  filter: "onKept",
+  filter: "afterKeep",
   edits: [{
     file: "lib/records/dead_letters/kv_dead_letters.ts",
-    from: "await this.onKept?.(",
+    from: "await this.cluster?.afterKeep(",
     to: "void (",
   }],
 }, {
@@ -26,8 +26,9 @@ export const keptMutants: readonly Mutant[] = [{
   job: "integration/replay_parts",
   edits: [{
     file: "lib/records/dead_letters/kv_dead_letters.ts",
-    from: "await this.onKept?.(",
-    to: 'await this.replace(letters[0]!.replayOf ?? ""); await this.onKept?.(',
+    from: "await this.cluster?.afterKeep(",
+    to:
+      'await this.replace(letters[0]!.replayOf ?? ""); await this.cluster?.afterKeep(',
   }],
 }, {
   name: "the files of a removed router leave no gap",

@@ -13,7 +13,7 @@ export const leakMutants: readonly Mutant[] = [{
   name: "the error of a service shows the token of its stage",
   job: "integration/hidden_tokens",
   edits: [{
-    file: "lib/hosting/addresses/hidden_tokens.ts",
+    file: "lib/base/secret_hider.ts",
     from: "each.message = message;",
     to: "",
   }],
@@ -84,7 +84,7 @@ export const leakMutants: readonly Mutant[] = [{
   filter: "get no name",
   edits: [{
     file: "lib/router/handlers/data_plane_handler.ts",
-    from: "init, call.reach)",
+    from: "init, call)",
     to: "init)",
   }],
 }, {

@@ -379,8 +379,8 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "update/steps/mirrors",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
-    from: "if (!change) return false;",
-    to: "if (!known) return false;",
+    from: "return change !== undefined;",
+    to: "return false;",
   }],
 }, {
   name: "a stop lets later changes pass a dropped one",
@@ -395,7 +395,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "update/steps/mirrors",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
-    from: 'change!.op === "delete"',
+    from: 'change?.op === "delete"',
     to: "false",
   }],
 }, {

@@ -94,6 +94,27 @@ export const movedBranchMutants: readonly Mutant[] = [
     }],
   },
   {
+    name:
+      "waiting records: a consumer's ack is lost if its record starts again",
+    job: "integration/edited_pipelines",
+    filter: "without its ack",
+    edits: [{
+      file: "lib/records/pull/stage_outlet.ts",
+      from: "signal.reason === recordsMove",
+      to: "false",
+    }],
+  },
+  {
+    name: "waiting records: an edited source reads them again",
+    job: "integration/edited_pipelines",
+    filter: "however long",
+    edits: [{
+      file: "lib/records/pull/pull_supervisor.ts",
+      from: "this.#isEdited(pull.target)",
+      to: "false",
+    }],
+  },
+  {
     ...inFlow(
       "records start again in their own pipeline alone",
       `${flow}/record_restart.ts`,

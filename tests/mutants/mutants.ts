@@ -4,6 +4,8 @@
  */
 import { addressMutants } from "./addresses.ts";
 import { alertMutants } from "./alerts.ts";
+import { bufferMutants } from "./buffers.ts";
+import { cellMutants } from "./cells.ts";
 import { clientMutants } from "./clients.ts";
 import { conditionInputMutants } from "./condition_inputs.ts";
 import { conditionMutants } from "./conditions.ts";
@@ -18,18 +20,22 @@ import { counterMutants } from "./counters.ts";
 import { handoverMutants } from "./handover.ts";
 import { jsonBlockMutants } from "./json_blocks.ts";
 import { keptMutants } from "./kept.ts";
+import { letterMutants } from "./letters.ts";
+import { spareMutants } from "./spares.ts";
 import { leakMutants } from "./leaks.ts";
 import { leftoverMutants } from "./leftovers.ts";
 import { memberMutants } from "./members.ts";
 import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { cutoverMutants } from "./cutover.ts";
+import { dashboardMutants } from "./dashboard.ts";
 import { dedupeMutants } from "./dedupe.ts";
 import { mysqlCutoverMutants } from "./mysql_cutover.ts";
 import { neighbourMutants } from "./neighbours.ts";
 import { problemMutants } from "./problems.ts";
 import { proxyMutants } from "./proxies.ts";
 import { raftMutants } from "./raft.ts";
+import { limitMutants } from "./limits.ts";
 import { rateMutants } from "./rates.ts";
 import { refusalMutants } from "./refusals.ts";
 import { recordMutants } from "./records.ts";
@@ -40,8 +46,10 @@ import { groupMutants } from "./groups.ts";
 import { answerMutants } from "./answers.ts";
 import { blameMutants } from "./blame.ts";
 import { secretMutants } from "./secrets.ts";
+import { rewindMutants } from "./rewinds.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { movedBranchMutants } from "./moved_branches.ts";
+import { rolloutMutants } from "./rollouts.ts";
 import { serviceNameMutants } from "./service_names.ts";
 import { setAsideMutants } from "./set_aside.ts";
 import { sharedSourceMutants } from "./shared_sources.ts";
@@ -59,6 +67,7 @@ export const mutants: readonly Mutant[] = [
   ...ownerMutants,
   ...recordMutants,
   ...blameMutants,
+  ...cellMutants,
   ...clientMutants,
   ...schedulingMutants,
   ...groupMutants,
@@ -68,14 +77,19 @@ export const mutants: readonly Mutant[] = [
   ...handoverMutants,
   ...jsonBlockMutants,
   ...keptMutants,
+  ...rewindMutants,
+  ...spareMutants,
   ...earlierTargetMutants,
   ...editMutants,
+  ...rolloutMutants,
   ...serviceNameMutants,
   ...setAsideMutants,
   ...sharedSourceMutants,
   ...movedBranchMutants,
   ...neighbourMutants,
   ...leakMutants,
+  ...letterMutants,
+  ...limitMutants,
   ...addressMutants,
   ...leftoverMutants,
   ...alertMutants,
@@ -94,5 +108,7 @@ export const mutants: readonly Mutant[] = [
   ...wholeMutants,
   ...cutoverMutants,
   ...mysqlCutoverMutants,
+  ...dashboardMutants,
   ...dedupeMutants,
+  ...bufferMutants,
 ];

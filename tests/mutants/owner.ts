@@ -22,10 +22,24 @@ export const ownerMutants: readonly Mutant[] = [
     from: "if (env && dirs && hosts) return",
     to: "if (env || dirs || hosts) return",
   }),
-  ofOwner("a single router takes any caller for a router", "is alone", {
+  ofOwner(
+    "a router takes any caller for a member of the last release",
+    "own calls",
+    {
+      file: "lib/router/owner/owner_gate.ts",
+      from: " && this.#parts.members.hasSecretDigest(undefined)",
+      to: "",
+    },
+  ),
+  ofOwner("any router joins the founders", "joins the founders", {
     file: "lib/router/owner/owner_gate.ts",
-    from: "!removed && id !== nodeId",
-    to: "!removed",
+    from: "if (!isFounder)",
+    to: 'if (need !== "for further routers")',
+  }),
+  ofOwner("a sidecar sets a record aside for each caller", "lend no rights", {
+    file: "lib/router/handlers/data_plane_handler.ts",
+    from: "this.#parts.pod?.requireRouter?.(call);",
+    to: "",
   }),
   ofOwner("a client sends any file that a server names", "another file", {
     file: "lib/net/access/owner_file.ts",
@@ -43,8 +57,8 @@ export const ownerMutants: readonly Mutant[] = [
     to: "undefined",
   }),
   ofOwner("a sidecar shows its records to each caller", "lend no rights", {
-    file: "lib/sidecar/router_services.ts",
-    from: 'token !== "" && token === leaseId()',
+    file: "lib/sidecar/router_proof.ts",
+    from: "!guard.asksForOwner",
     to: "true",
   }),
   ofOwner("the dashboard trusts a proxy on loopback", "logs in once", {

@@ -2,12 +2,36 @@
 import type { Mutant } from "./mutant.ts";
 
 export const problemMutants: readonly Mutant[] = [{
+  name: "problems: a pipeline that another reader holds up is healthy",
+  job: "lib/router/dashboard/true_states",
+  edits: [{
+    file: "lib/router/problems/held_sources.ts",
+    from: "holders.find(waitsForRepair)",
+    to: "holders.find(() => false)",
+  }],
+}, {
+  name: "problems: a paused pipeline rejects pushes unseen",
+  job: "lib/router/dashboard/drawn_days",
+  edits: [{
+    file: "lib/records/flow/admission/admission.ts",
+    from: "if (isUntaken) counters",
+    to: "if (false) counters",
+  }],
+}, {
+  name: "problems: a resume counts the records before the pause again",
+  job: "lib/router/dashboard/true_states",
+  edits: [{
+    file: "lib/records/flow/front/flow.ts",
+    from: "withStoppedStages(this.report(pipelineId), kept)",
+    to: "this.report(pipelineId)",
+  }],
+}, {
   name: "problems: the history stores the whole error",
   job: "lib/router/problems/every_kind",
   edits: [{
     file: "lib/monitor/problems/usual_causes.ts",
-    from: "[code, ...found]",
-    to: "[code, message, ...found]",
+    from: "[code, ...knownPhrases(detail)]",
+    to: "[code, message, ...knownPhrases(detail)]",
   }],
 }, {
   name: "problems: a cause that comes and goes hides its effect",

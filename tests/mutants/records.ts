@@ -223,6 +223,33 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "producers: a lost answer hides the used number of another producer",
+  job: "integration/producers",
+  filter: "hides no record",
+  edits: [{
+    file: "lib/records/flow/admission/admission.ts",
+    from: "sequence < window.ownFrom",
+    to: "false",
+  }],
+}, {
+  name: "producers: a lost answer hides a number that the client has used",
+  job: "integration/producers",
+  filter: "hides no record",
+  edits: [{
+    file: "clients/sent_records.ts",
+    from: " && !this.#late.has(record)",
+    to: "",
+  }],
+}, {
+  name: "keys: the router replaces the key of a record",
+  job: "lib/data/record_rewriter",
+  filter: "hasBareIds",
+  edits: [{
+    file: "proto/usual_records.ts",
+    from: "if (pos !== idEnd) columns.hasBareIds = false;",
+    to: "",
+  }],
+}, {
   name: "producers: a new record gets the key of a used number",
   job: "integration/producers",
   filter: "only the same record",
@@ -282,8 +309,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "out of order",
   edits: [{
     file: "lib/records/flow/admission/admission.ts",
-    from: "!inputs.areFreshInOrder",
-    to: "false",
+    from: "return !areFreshInOrder;",
+    to: "return false;",
   }],
 }, {
   name: "producers: client closes before its offset is stored",
@@ -377,7 +404,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "does not set back",
   edits: [{
     file: "lib/connector/cursor/cursor_read.ts",
-    from: " || latest?.cursor !== before?.cursor",
+    from: "latest?.cursor !== before?.cursor ||",
     to: "",
   }],
 }, {
@@ -393,9 +420,18 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/buffer/drivers",
   filter: "buffer splits at max_payload",
   edits: [{
-    file: "lib/builtin/jetstream/sink.ts",
-    from: "writing.refusals.concat(rest.map((i) => failureAt(i)))",
-    to: "writing.refusals",
+    file: "lib/connector/buffer/write.ts",
+    from: "this.#refusals.concat(rest.map((i) => failureAt(i)))",
+    to: "this.#refusals",
+  }],
+}, {
+  name: "a frame from NATS shares the memory of the next read",
+  job: "lib/builtin/nats/frames",
+  filter: "Frames keeps each operation whole",
+  edits: [{
+    file: "lib/builtin/nats/frames.ts",
+    from: "bytes.slice(at) : none",
+    to: "bytes.subarray(at) : none",
   }],
 }, {
   name: "sidecar settles a dead letter that no router has stored",

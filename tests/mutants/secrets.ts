@@ -25,15 +25,31 @@ export const secretMutants: readonly Mutant[] = [{
   job,
   edits: [{
     file: "lib/hosting/stages/remote_driver.ts",
-    from: "...writtenKeys(stage)",
-    to: "",
+    from: "#writtenKeys = writtenKeys(stage)",
+    to: "#writtenKeys = []",
+  }],
+}, {
+  name: "secrets: a dead letter has a written key that a server quotes",
+  job,
+  edits: [{
+    file: "lib/hosting/worker/driver_host.ts",
+    from: ", ...writtenKeys]",
+    to: "]",
+  }],
+}, {
+  name: "secrets: a refusal names the mirror of another pipeline",
+  job: "lib/mirror/claim_words",
+  edits: [{
+    file: "lib/mirror/claim_words.ts",
+    from: "return pipeline === pipelineOf(own)",
+    to: "return true",
   }],
 }, {
   name: "secrets: another user of the machine reads a password",
   job,
   edits: [{
     file: "lib/router/owner/owner_gate.ts",
-    from: "this.#isOwner(call) ? answer : this.#hidden(answer, call)",
+    from: "this.#hidden(method, answer, call)",
     to: "answer",
   }],
 }, {

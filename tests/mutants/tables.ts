@@ -2,6 +2,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const steps = "update/steps/tables";
+const rows = "update/steps/rows";
 const values = "connectors/postgres/values";
 const stored = "stored/0e33c0539_tables";
 const clickHouse = "connectors/clickhouse/clickhouse";
@@ -139,5 +140,75 @@ export const tableMutants: readonly Mutant[] = [
     "builtin/clickhouse/fits.ts",
     "if (type === undefined) return;",
     "return;",
+  ),
+  mutant(
+    "an updated key leaves its old row",
+    rows,
+    "sql/rows.ts",
+    "refuseKeyUpdate(batch, i, table.name, this.#keyAt);",
+    "",
+  ),
+  mutant(
+    "a function hides an updated key",
+    rows,
+    "records/flow/calls/kept_removals.ts",
+    "? [oldKeyEntry, newKeyEntry]",
+    "? []",
+  ),
+  mutant(
+    "a new source leaves out a table",
+    rows,
+    "builtin/postgres/changes/check.ts",
+    "!slot && !options.existing_rows",
+    "false",
+  ),
+  mutant(
+    "a copy drops the values for a computed column",
+    rows,
+    "sql/table.ts",
+    "maySkip && !options.generated",
+    "maySkip",
+  ),
+  mutant(
+    "a query adds a row for each change",
+    rows,
+    "sql/query/options.ts",
+    "{ sendsUpdates: true }",
+    "{}",
+  ),
+  mutant(
+    "earlier rows lack the new column of a query",
+    rows,
+    "plan/mirror_paths.ts",
+    "{ updateRows: true }",
+    "{}",
+  ),
+  mutant(
+    "a filter keeps a deleted row in a mirror",
+    rows,
+    "records/flow/calls/dropped_changes.ts",
+    ', filled: "delete"',
+    "",
+  ),
+  mutant(
+    "a router gives a dropped table only the new rows",
+    rows,
+    "sql/table_keeper.ts",
+    "if (lack) throw",
+    "if (false) throw",
+  ),
+  mutant(
+    "a killed run hides that its table had rows",
+    rows,
+    "once/earlier_data.ts",
+    "!host.written?.has(",
+    "Boolean(",
+  ),
+  mutant(
+    "ClickHouse drops a field of a tuple",
+    clickHouse,
+    "builtin/clickhouse/tuples.ts",
+    "if (!isClosed) continue;",
+    "continue;",
   ),
 ];

@@ -98,12 +98,19 @@ Deno.test("schema adds only what the wire contract permits", () => {
     .filter((name) => !/^conveyor\.(cluster|state)\./.test(name));
   // The contract describes the messages of DeadLetters only in words.
   assertEquals([...new Set(added)].sort(), [
+    // The records whose acks were lost.
+    "conveyor.common.ProducerTraits",
     // The mark of CSV cells.
     "conveyor.common.Record",
     // The tag that tells equal ids apart.
     "conveyor.common.RecordId",
     // The names beside a sentence, here and in StageStatus.
     "conveyor.common.Related",
+    // What a buffer holds, here and in SourceLag.
+    "conveyor.router.BufferFill",
+    // Replays as jobs, here and below.
+    "conveyor.router.CancelReplayRequest",
+    "conveyor.router.CancelReplayResponse",
     // Pipelines that leave their shared sources.
     "conveyor.router.ChangePipelinesRequest",
     // The options that follow from the stages behind a source.
@@ -112,25 +119,44 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.DeadLetter",
     "conveyor.router.DeadLetterCount",
     "conveyor.router.DeadLetterFilter",
+    "conveyor.router.DeadLetterPolicy",
     "conveyor.router.DeadLetterStats",
     "conveyor.router.DeadLetterStatsRequest",
+    "conveyor.router.DeadLetters",
     // A pipeline that leaves its shared sources.
     "conveyor.router.DisablePipelineRequest",
     "conveyor.router.DiscardDeadLettersRequest",
     "conveyor.router.DiscardResult",
+    "conveyor.router.FoundDeadLetters",
     // The list of problems, here and below.
     "conveyor.router.GetClusterStatusRequest",
     "conveyor.router.GetClusterStatusResponse",
     "conveyor.router.GetDeadLetterRequest",
+    // The spares of dead letters, here and below.
+    "conveyor.router.KeepSparesRequest",
+    "conveyor.router.KeepSparesResponse",
+    "conveyor.router.KeepingBuffer",
+    "conveyor.router.LetterIdList",
+    "conveyor.router.LetterSpares",
     "conveyor.router.ListDeadLettersRequest",
+    "conveyor.router.ListReplaysRequest",
+    "conveyor.router.ListSparesRequest",
     "conveyor.router.ListedProblem",
     // Routing by the partitions of a group.
     "conveyor.router.LoadBalanceStrategy",
     "conveyor.router.ProblemQuery",
     "conveyor.router.ProblemReport",
     "conveyor.router.ReplayDeadLettersRequest",
+    "conveyor.router.ReplayJob",
+    "conveyor.router.ReplayJobs",
     "conveyor.router.ReplayResult",
     "conveyor.router.ReplayStatus",
+    "conveyor.router.SearchDeadLettersRequest",
+    "conveyor.router.SourceLag",
+    "conveyor.router.SpareList",
+    "conveyor.router.SparePart",
+    // Whether the references in `config` are resolved.
+    "conveyor.router.Stage",
     "conveyor.router.StageStatus",
     "conveyor.router.WayBack",
     "conveyor.sidecar.GetActivityRequest",
@@ -148,11 +174,14 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.sidecar.ReceiveRecordsRequest",
     "conveyor.sidecar.RegisterSidecarRequest",
     "conveyor.sidecar.RegisterSidecarResponse",
+    // The pushes that paused pipelines reject.
+    "conveyor.sidecar.RouterActivity",
     "conveyor.sidecar.RouterSources",
     "conveyor.sidecar.SidecarDataPlane",
     "conveyor.sidecar.SourceNeeds",
     // The partitions that one of several nodes pulls.
     "conveyor.source.PullRequest",
+    "conveyor.tail.TailRequest",
     // Samples of sidecars.
     "conveyor.tail.TailResponse",
   ]);

@@ -22,6 +22,8 @@ export const tasks: Readonly<Record<string, Task>> = {
       import: run("tests/bench/import_bench.ts"),
       jobs: run("tests/bench/jobs_bench.ts"),
       "language-model": run("tests/bench/language_model_bench.ts"),
+      "letter-search": run("tests/bench/letter_search_bench.ts"),
+      letters: run("tests/bench/letters_bench.ts"),
       library: run("tests/bench/library_bench.ts"),
       looking: run("tests/bench/looking_bench.ts"),
       memory: run("tests/bench/flow_memory.ts"),
@@ -58,9 +60,11 @@ export const tasks: Readonly<Record<string, Task>> = {
   },
   kills: {
     programs: {
+      backlog: run("tests/connectors/disk/backlog.ts"),
       buffer: run("tests/connectors/buffer/kills.ts"),
       connectors: run("tests/connectors/pipelines/kafka_postgres_kills.ts"),
       control: run("tests/integration/control_kills.ts"),
+      disk: run("tests/connectors/disk/kills.ts"),
       drop: run("tests/integration/drop_kills.ts"),
       flow: run("tests/integration/flow_kills.ts"),
       mirror: run("tests/connectors/mirror/kills.ts"),

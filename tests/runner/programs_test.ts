@@ -34,6 +34,9 @@ Deno.test("a task lists its names if the name is unknown or missing", async () =
   for (const args of [["constructor"], ["--seed", "1"]]) {
     const [code, text] = await task("kills", ...args);
     assertEquals(code, 64);
-    assertStringIncludes(text, "The names are: buffer, connectors, control,");
+    assertStringIncludes(
+      text,
+      "The names are: backlog, buffer, connectors, control,",
+    );
   }
 });

@@ -31,7 +31,7 @@ Deno.test("a data directory of release 25c9b68 resumes, and its dead letters kee
     assertResumed(await readAll(router, plainSources), released);
 
     await router.apply(halves(true));
-    await router.ctl("letters", "replay", "--pipeline", "halves");
+    await router.ctl("letters", "replay", "--pipeline", "halves", "--force");
     const byKey = (a: Seen, b: Seen) => a.key.localeCompare(b.key);
     const replayed: Seen[] = JSON.parse(
       await Deno.readTextFile(`${cwd}/replayed.json`),

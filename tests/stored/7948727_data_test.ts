@@ -59,7 +59,12 @@ for (const from of ["data directory", "backup"]) {
 
 Deno.test("a pipe is read from its start behind a cursor of release 7948727, with a warning", () =>
   inWritten("7948727/pipe", async (cwd) => {
-    const { code, stderr } = await piped({ cwd }, '{"id":2}', "pipe");
+    const run = () => piped({ cwd }, '{"id":2}', "pipe");
+    assertMatch((await run()).stderr, /has rows already.*require_empty: false/);
+    const pipeline = JSON.parse(Deno.readTextFileSync(`${cwd}/pipe.yaml`));
+    pipeline.stages.at(-1).connector.file.require_empty = false;
+    writeFileSync(`${cwd}/pipe.yaml`, JSON.stringify(pipeline));
+    const { code, stderr } = await run();
     assertMatch(stderr, /keeps no position in a pipe/);
     assertEquals([code, linesOf(`${cwd}/out.jsonl`)], [0, [
       '{"id":1}',
@@ -151,8 +156,9 @@ testOrSkip(
         `${folder}/load.yaml`,
         JSON.stringify({ ...load, edges: ["read -> out", toRare] }),
       );
+      query(folder, "insert into events values (0)");
       await once(released, "load");
-      query(folder, "alter table events add more");
+      query(folder, "alter table events add more default 5");
       query(folder, "insert into events values (2, 7)");
       const warnings = (await once(present, "load")).warnings as string[];
       assertMatch(warnings.join("\n"), /Query has new columns.*columns=more/);

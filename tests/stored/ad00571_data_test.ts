@@ -121,6 +121,10 @@ Deno.test("the files of once of release ad00571", (t) =>
     writeFileSync(`${cwd}/in.csv`, "id\n4\n");
 
     await t.step("replays refused rows with their NULL cells", async () => {
+      // The changelog's step for cells that reach a function, and keep their results.
+      const pipeline = Deno.readTextFileSync(`${cwd}/cells.yaml`)
+        .replace('"in.csv"', '$&,"types":{"a":"text"}');
+      writeFileSync(`${cwd}/cells.yaml`, pipeline);
       const { code, stderr } = await conveyor(
         { cwd },
         "once cells.yaml --replay refused.jsonl",

@@ -87,9 +87,15 @@ function fieldsOf(root: Root): ReadonlySet<string> {
 }
 
 /** A valid stage for each field that the last release lacks, such as "Stage.rate". */
-const laterFields: Readonly<Record<string, object>> = {};
+const laterFields: Readonly<Record<string, object>> = {
+  "Stage.resolvesConfig": { resolvesConfig: true },
+};
 /** The same for the fields outside of stages. */
-const laterOfPipeline: Readonly<Record<string, object>> = {};
+const laterOfPipeline: Readonly<Record<string, object>> = {
+  "DeadLetterPolicy.includeSourceRecord": {
+    deadLetter: { includeSourceRecord: true },
+  },
+};
 
 /** No user asks for this field. A router of the last release skips it, and reads cells as that release does. */
 const ignored = new Set(["ConnectorConfig.impliedOptions"]);

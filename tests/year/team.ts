@@ -30,6 +30,12 @@ export interface Deployed extends AsyncDisposable {
   readonly producer: Producer;
 }
 
+interface RunningSidecar {
+  readonly url: string;
+  /** Resolves when the sidecar has taken its SIGTERM. */
+  readonly terminate: () => Promise<void>;
+}
+
 export class Team {
   readonly site: Site;
   readonly books: Books;
@@ -118,17 +124,19 @@ export class Team {
     await using parts = new AsyncDisposableStack();
     const { library: { SourceClient }, home } = this.#parts;
     const options = source === "log" && !home ? { replays: true } : {};
-    const client = source.startsWith("pod-")
-      ? await SourceClient.connectToSidecar(
-        await this.#startSidecar(source, parts),
-        source,
-      )
+    const sidecar = source.startsWith("pod-")
+      ? await this.#startSidecar(source, parts)
+      : undefined;
+    const client = sidecar
+      ? await SourceClient.connectToSidecar(sidecar.url, source)
       : await SourceClient.connect(
         this.shuffled(this.site.urls),
         source,
         options,
       );
     const producer = parts.use(await Producer.start(client, this.books));
+    // A pod's containers get SIGTERM together, so the sidecar sees its producer go. An old sidecar does not wait.
+    if (sidecar && !home) parts.defer(sidecar.terminate);
     return Object.assign(parts.move(), { producer });
   }
 
@@ -155,7 +163,7 @@ export class Team {
   async #startSidecar(
     source: Source,
     parts: AsyncDisposableStack,
-  ): Promise<string> {
+  ): Promise<RunningSidecar> {
     const [grpc, http] = freePorts(2);
     const { home, storeUrl } = this.#parts;
     const sidecar = parts.use(
@@ -176,11 +184,17 @@ export class Team {
     );
     this.site.watch(sidecar);
     await until(() => succeeds(`http://127.0.0.1:${http}/readyz`));
-    parts.defer(async () => {
+    let isSignalled = false;
+    const terminate = async () => {
+      isSignalled = true;
       sidecar.signal("SIGTERM");
+      await sidecar.line("Waiting for the last records");
+    };
+    parts.defer(async () => {
+      if (!isSignalled) sidecar.signal("SIGTERM");
       await sidecar.ended();
     });
-    return `http://127.0.0.1:${grpc}`;
+    return { url: `http://127.0.0.1:${grpc}`, terminate };
   }
 }
 

@@ -60,6 +60,7 @@ tokens:
 
 tls:
   # required or disabled. Without a value, a new release with tokens gets TLS, and an upgrade keeps what it has.
+  # With tokens.secret, Argo CD and `helm template` need this value or a Secret with a certificate.
   # A change needs one stop of all routers.
   mode: ""
   # Your own Secret with tls.crt, tls.key and ca.crt. The certificate needs the names

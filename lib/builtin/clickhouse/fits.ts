@@ -80,7 +80,8 @@ export class Fits {
   }
 
   #checkOf({ name, type }: Column, dialect: Dialect): RequireFit | null {
-    const check = checkOfType(type, dialect);
+    const ignoresFields = ignoresUnknownFields(this.#options);
+    const check = checkOfType(type, dialect, ignoresFields);
     const rounds = roundingOfType(type);
     const isEmptyNull =
       /^(LowCardinality\()?Nullable\((?!String|FixedString|Enum)/.test(type);

@@ -5,6 +5,7 @@ import type { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldJson, payloadJson } from "../../data/field.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
 import { objectLine, scanObject } from "../../formats/row_writer.ts";
+import { refuseKeyUpdate } from "../../connector/sink/key_updates.ts";
 import {
   deleteRefusal,
   hidesDeletes,
@@ -16,18 +17,28 @@ import type { Encode } from "../../connector/sink/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 import type { Doubts } from "./doubts.ts";
 import { Fits } from "./fits.ts";
-import type { Column } from "./table.ts";
+import type { Column, Table } from "./table.ts";
 import type { Dialect } from "./value_checks.ts";
 
 export function rowEncoder(
   options: ClickHouseOptions,
-  tableColumns: readonly Column[],
+  { engine, columns: tableColumns }: Pick<Table, "engine" | "columns">,
   dialect: Dialect,
   doubts: Doubts,
 ): Encode {
   const encode = plainEncoder(options, tableColumns, dialect, doubts);
   const fields = [...options.columns?.values() ?? [payloadJson]];
+  const key = engine.includes("Replacing")
+    ? tableColumns.filter(({ isKey }) => isKey)
+    : [];
+  const keyAt = (batch: BatchView, i: number) =>
+    key.map(({ name }) =>
+      options.columns
+        ? options.columns.get(name)?.(batch, i)
+        : Object(payloadJson(batch, i))[name]
+    );
   return (batch, i, out) => {
+    if (key.length > 0) refuseKeyUpdate(batch, i, options.table, keyAt);
     const removal = reshapedRemoval(batch, i);
     if (removal) {
       const written = fields.map((field) => field(batch, i));

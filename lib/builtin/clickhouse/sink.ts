@@ -236,11 +236,11 @@ class Inserts {
   }
 
   #use(table: Table): void {
-    const { columns } = table;
-    if (JSON.stringify(columns) !== JSON.stringify(this.#table?.columns)) {
+    const formOf = (it?: Table) => JSON.stringify([it?.engine, it?.columns]);
+    if (formOf(table) !== formOf(this.#table)) {
       this.#encode = rowEncoder(
         this.#options,
-        columns,
+        table,
         this.#dialect,
         this.#doubts,
       );

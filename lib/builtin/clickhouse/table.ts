@@ -144,12 +144,6 @@ export function warningsOf(
       `The column "${idColumn}" is not in the ORDER BY of ${name}, so rows with different ids can replace each other`,
     );
   }
-  for (const column of columns) {
-    if (!/Tuple\(.*(Int|Date|Decimal)/s.test(column.type)) continue;
-    warnings.push(
-      `The sink does not check the values in the Tuple "${column.name}" of ${name}, and the server changes a number or time that does not fit: use wide types, or plain columns`,
-    );
-  }
   if (untriedViews.length > 0) {
     warnings.push(
       `The sink cannot try the materialized views ${

@@ -6,6 +6,7 @@
 import { textIn } from "../../../proto/text_cache.ts";
 import { JsonParts, type JsonSource, scanJson } from "../../data/json_scan.ts";
 import * as precision from "../../sql/precision.ts";
+import { tupleCheck } from "./tuples.ts";
 
 /** Returns the rule that the value in this range breaks, or undefined. */
 export type ValueCheck = (
@@ -35,25 +36,31 @@ const narrowDays: Days = ["1900-01-01", "2299-12-31"];
 const wideDays: Days = ["0000-01-01", "9999-12-31"];
 const daySeconds = 86_400;
 
-/** Undefined if the type needs no check. */
+/** Undefined if the type needs no check. With `ignoresFields`, a tuple takes an object with further fields. */
 export function checkOfType(
   type: string,
   dialect: Dialect,
+  ignoresFields = false,
 ): ValueCheck | undefined {
   const [, name = "", inner = ""] = /^(\w+)(?:\((.*)\))?$/s.exec(type) ?? [];
   const [, unsigned, bits] = /^(U?)Int(\d+)$/.exec(name) ?? [];
   if (bits) return integerCheck(BigInt(bits), !unsigned);
   const lastArgument = inner.replace(/^[^,]*, /, "");
+  const checkOf = (part: string) => checkOfType(part, dialect, ignoresFields);
   switch (name) {
     case "Nullable":
     case "LowCardinality":
-      return checkOfType(inner, dialect);
+      return checkOf(inner);
     case "SimpleAggregateFunction":
-      return checkOfType(lastArgument, dialect);
+      return checkOf(lastArgument);
     case "Array":
-      return checkOfParts(checkOfType(inner, dialect));
+      return checkOfParts(checkOf(inner));
     case "Map":
-      return checkOfParts(checkOfType(lastArgument, dialect));
+      return checkOfParts(checkOf(lastArgument));
+    case "Tuple":
+      return tupleCheck(inner, checkOf, !ignoresFields);
+    case "Nested":
+      return checkOf(`Array(Tuple(${inner}))`);
     case "Float32":
       return float32Check;
     case "Date":
@@ -102,6 +109,8 @@ export function roundingOfType(type: string): ValueCheck | undefined {
       return checkOfParts(roundingOfType(inner));
     case "Map":
       return checkOfParts(roundingOfType(lastArgument));
+    case "Tuple":
+      return tupleCheck(inner, roundingOfType, false);
     case "Decimal":
       return checkOf(precision.decimals(Number(lastArgument)));
     case "Float32":

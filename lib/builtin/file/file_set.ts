@@ -223,7 +223,6 @@ export class FileSet implements Disposable {
   [Symbol.dispose](): void {
     this.#isReading = false;
     this.#files[Symbol.dispose]();
-    this.#archives[Symbol.dispose]();
     this.#done?.removed[Symbol.dispose]();
   }
 
@@ -351,7 +350,6 @@ export class FileSet implements Disposable {
     const read = [...open.values()]
       .filter((file) => matching.has(file.found.id) && file.isAtRest(nowMs))
       .filter((file) => !this.#done?.takes(file, matching.get(file.found.id)!))
-      .filter((file) => !this.#archives.kept.has(file))
       .map((file) => ({ file, bookmark: file.bookmark }))
       .sort((a, b) => a.bookmark.modifiedMs - b.bookmark.modifiedMs);
     const isFull = open.size >= openFilesMax && read.length <= filesPerStep;

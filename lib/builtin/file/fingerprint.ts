@@ -8,13 +8,21 @@ import { fingerprintBytes } from "./limits.ts";
 export const emptyFingerprint = "0 0";
 
 /** Undefined for an archive, and for a file that cannot be read. */
-export function fingerprintOf(file: Deno.FsFile): string | undefined {
+export function fingerprintOf(
+  file: Deno.FsFile,
+  bytesMax = fingerprintBytes,
+): string | undefined {
   try {
-    const head = readAt(file, 0, fingerprintBytes);
+    const head = readAt(file, 0, bytesMax);
     return compressionOf(head) ? undefined : `${head.length} ${crc32(head)}`;
   } catch {
     return undefined;
   }
+}
+
+/** True if a plain file begins with the bytes of this fingerprint. */
+export function beginsWith(file: Deno.FsFile, fingerprint: string): boolean {
+  return fingerprintOf(file, parseInt(fingerprint)) === fingerprint;
 }
 
 /** Also takes an archive. Undefined if that is unfinished or damaged within the first `bytesMax` of its content. */

@@ -34,8 +34,6 @@ export const folderClockMs = 2_000;
 export const fileHoldPollMs = 1_000;
 /** Bytes at the start of a file that an archive must have to count as its compressed form. */
 export const fingerprintBytes = 64 * 1024;
-/** Skipped archives that stay open among very many files, so that their problem lasts. */
-export const unreadArchivesKeptMax = 100;
 /** Scans that look for further files after a rotation, and remember a missing one. A listing can miss a file that is being renamed. */
 export const rotationScans = 4;
 /** The newest archives, and the first ones after its time, that are compared with a file that is gone. Others are not. */

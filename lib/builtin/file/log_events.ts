@@ -4,7 +4,7 @@
  * another. A bookmark therefore has the last line that was seen, and where the open events begin. A
  * resume reads from there, and takes only the lines of these events.
  */
-import { Buffer } from "node:buffer";
+import { Buffer, isUtf8 } from "node:buffer";
 import { crc32 } from "node:zlib";
 import type { Log } from "../../base/log.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
@@ -34,9 +34,12 @@ interface Run<Text> {
   toByte: number;
 }
 
+/** A line that is not UTF-8 stays bytes. */
+type Lines = Run<string | Buffer>;
+
 interface Stream {
   /** Whole lines, which wait for the first line of the next event. */
-  event?: Run<string> | undefined;
+  event?: Lines | undefined;
   eventBytes: number;
   /** The parts of the line after `event`. */
   parts?: Run<Buffer> | undefined;
@@ -247,19 +250,18 @@ export class LogEvents implements LineParser, RowOutput {
     stream.parts = undefined;
     stream.partsBytes = 0;
     const text = bytes.toString();
-    if (text.includes("\ufffd")) {
-      this.#warn("Line sent with U+FFFD in place of a broken character", from);
-    }
-    const line = { from, head, texts: [text], toByte };
+    const isExact = !text.includes("\ufffd") || isUtf8(bytes);
+    const own = isExact ? text : Buffer.from(bytes);
+    const line = { from, head, texts: [own], toByte };
     this.#addLine(stream, line, bytes.length);
   }
 
-  #addLine(stream: Stream, line: Run<string>, bytes: number): void {
+  #addLine(stream: Stream, line: Lines, bytes: number): void {
     const { beginsEvent } = this.#settings, { event } = stream;
     if (beginsEvent === undefined) return this.#send(line);
     stream.quietSinceMs = null;
     stream.eventBytes += bytes + 1;
-    const isFirst = beginsEvent(line.texts[0]!), search = this.#search;
+    const isFirst = beginsEvent(`${line.texts[0]}`), search = this.#search;
     const isOfNextFile = search && !search.own.includes(line.from);
     if (
       !isFirst && event && event.texts.length < eventLinesMax &&
@@ -286,17 +288,17 @@ export class LogEvents implements LineParser, RowOutput {
   }
 
   /** The key has both ends, because an event can have more lines when it is read again. */
-  #send({ from, head, texts, toByte }: Run<string>): void {
+  #send({ from, head, texts, toByte }: Lines): void {
     const text = texts.join("\n"), { payload } = this, start = payload.length;
+    // The key leaves this out, because the fields of the pod depend on the path, which a rotation changes.
+    const tail = head ? bytesField(texts) + this.#podFields : "";
     if (head === undefined) payload.text(text);
     else {
       const { time, stream, attrs } = head;
       const fields = { time, stream: streams[stream], message: text, attrs };
-      payload.text(JSON.stringify(fields).slice(0, -1) + this.#podFields);
+      payload.text(JSON.stringify(fields).slice(0, -1) + tail);
     }
-    // The fields of the pod depend on the path, which a rotation changes.
-    const end = payload.length -
-      (head ? Buffer.byteLength(this.#podFields) : 0);
+    const end = payload.length - Buffer.byteLength(tail);
     const sum = crc32(payload.bytes.subarray(start, end));
     const key = `${from.byte}-${toByte}:${sum}`;
     this.#records.endEvent(this.#seen!, key, from.line + 1, head?.eventTime);
@@ -346,4 +348,12 @@ export class LogEvents implements LineParser, RowOutput {
     });
     this.#open.push(this.lastOpen = open.some(Boolean) ? open : undefined);
   }
+}
+
+/** The JSON member with the exact bytes of lines that are not UTF-8. Empty for all others. */
+function bytesField(lines: Lines["texts"]): string {
+  if (lines.every((line) => typeof line === "string")) return "";
+  const lineEnd = Buffer.from("\n");
+  const parts = lines.flatMap((line) => [lineEnd, Buffer.from(line)]).slice(1);
+  return `,"message_base64":"${Buffer.concat(parts).toString("base64")}"`;
 }

@@ -32,7 +32,10 @@ import type { FoundFile } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 
 /** `OpenFile` describes the members. */
-export type SourceFile = Omit<OpenFile, "isUnread" | "readBefore">;
+export type SourceFile = Omit<
+  OpenFile,
+  "isUnread" | "mayBeUnread" | "readBefore" | "stopSkipping"
+>;
 
 /** A file that was refused as binary stays refused until it is written again, so no old rows arrive late. */
 export function sourceFile(
@@ -57,7 +60,6 @@ class OpenBinaryFile implements SourceFile {
   readonly found: FoundFile;
   readonly isSkipped = false;
   readonly hasOpenEvent = false;
-  mayBeUnread = false;
   mayGrow = false;
   countsAge = false;
   isOverwritten = false;

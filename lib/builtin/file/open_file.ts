@@ -11,6 +11,7 @@ import type { ReadRows } from "../../connector/contract.ts";
 import { fileQuietMs, fileReadBytes, lastRowQuietMs } from "./limits.ts";
 import { streams } from "./container_line.ts";
 import { ContentCheck } from "./content_check.ts";
+import { hasSum } from "./content_sum.ts";
 import { type FileSettings, sourceFormat } from "./definition.ts";
 import { readAt } from "./disk.ts";
 import {
@@ -48,7 +49,7 @@ export class OpenFile {
   countsAge = false;
   /** True if the file no longer has what was read. */
   isOverwritten = false;
-  /** True for a compressed file that `follow` does not read. */
+  /** True for a compressed file that `follow` does not read, or not yet. */
   isSkipped: boolean;
   /** For such a file: false if another file had its content, or if the source has started after it. */
   mayBeUnread: boolean;
@@ -68,6 +69,8 @@ export class OpenFile {
   #hasGrown = false;
   /** The version whose last row was found to be incomplete. */
   #cutVersion = "";
+  /** True for a compressed file that `follow` is about to read. */
+  #isWanted = false;
   #hasWarned = false;
   #isBehind: boolean;
   #times: FileTimes;
@@ -86,7 +89,8 @@ export class OpenFile {
     const bookmark = from ?? firstBookmark(found.id);
     this.isSkipped = skipsPacked(bookmark, options) &&
       !!compressionOfFile(file);
-    this.mayBeUnread = !from || from.start === unreadMark;
+    const isOverwritten = bookmark.isOwed && bookmark.generation > 0;
+    this.mayBeUnread = !from || from.start === unreadMark || isOverwritten;
     this.mayGrow = options.follow && bookmark.isOwed;
     this.#isBehind = from ? from.isOwed : found.size > 0;
     const modifiedMs = bookmark.modifiedMs || found.modifiedMs;
@@ -97,7 +101,8 @@ export class OpenFile {
 
   get bookmark(): Bookmark {
     const bookmark = this.#pass.bookmark(this.#notes());
-    if (!this.isSkipped || bookmark.byte > 0) return bookmark;
+    const isJudged = this.isSkipped || this.#isWanted;
+    if (!isJudged || bookmark.byte > 0) return bookmark;
     return { ...bookmark, start: this.mayBeUnread ? unreadMark : 0 };
   }
 
@@ -137,6 +142,14 @@ export class OpenFile {
     return this.#check.isDue || this.isSkipped && this.mayBeUnread;
   }
 
+  /** The next read takes this compressed file from its bookmark. */
+  stopSkipping(): void {
+    this.isSkipped = false;
+    this.#isWanted = true;
+    this.#isBehind = true;
+    this.#version = "";
+  }
+
   /** Time since the file was written, renamed or deleted. */
   quietMs(nowMs: number): number {
     return nowMs - this.#changedMs;
@@ -145,6 +158,7 @@ export class OpenFile {
   /** True if the source has taken all that it will take of this content. */
   isAtRest(nowMs: number): boolean {
     if (this.#isBehind || this.#size === undefined) return false;
+    if (this.isSkipped && this.mayBeUnread) return false;
     if (!this.hasUnfinishedRow) return true;
     const { follow, last_line_after: givenMs } = this.#options;
     if (!follow || givenMs !== undefined) return false;
@@ -164,8 +178,12 @@ export class OpenFile {
     if (versionOf(info) === this.#version && !check.isDue) return false;
     const { bookmark } = this;
     if (compressionOfFile(this.handle)) {
-      if (bookmark.byte === 0) return false;
-      if (bookmark.checksum !== packedChecksum(this.handle)) return true;
+      if (bookmark.byte === 0 || this.isSkipped) return false;
+      if (bookmark.checksum !== packedChecksum(this.handle)) {
+        // A writer can add members, and the earlier bytes then stay.
+        const mayGoOn = this.#options.follow && bookmark.summed > 0;
+        return !(mayGoOn && await hasSum(this.handle, bookmark));
+      }
     } else if (!this.#hasSameContent()) return true;
     const isUrgent = this.#size === undefined && !this.#options.follow;
     return await check.isEdited(info, bookmark, isUrgent);
@@ -246,9 +264,13 @@ export class OpenFile {
   }
 
   #warnOfLastLine(nowMs: number): void {
-    if (this.#pass.events?.hasUnfinishedRow) return;
+    if (this.#hasWarned || this.#pass.events?.hasUnfinishedRow) return;
     if (this.hasUnfinishedRow && this.quietMs(nowMs) >= fileQuietMs) {
-      this.#warn('Last line waits for its end: see "last_line_after"');
+      this.#hasWarned = true;
+      this.#context.stage.log.warn(
+        'Last line waits for its end: see "last_line_after"',
+        { file: this.found.path },
+      );
     }
   }
 
@@ -352,12 +374,16 @@ export class OpenFile {
   async *#readCompressed(
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRows> {
-    this.isSkipped ||= skipsPacked(this.#pass.from, this.#options);
-    if (this.isSkipped) {
-      return this.#warn('Compressed file skipped: it needs "follow: false"');
+    this.isSkipped ||= !this.#isWanted &&
+      skipsPacked(this.#pass.from, this.#options);
+    if (this.isSkipped) return;
+    const checksum = packedChecksum(this.handle), before = this.bookmark;
+    const isLonger = before.byte > 0 && before.checksum !== checksum;
+    if (isLonger && this.#options.follow && !this.#isWanted) {
+      this.isSkipped = this.mayBeUnread = true;
+      return;
     }
-    await this.#check.extend(this.size, this.bookmark.byte === 0);
-    const checksum = packedChecksum(this.handle);
+    await this.#check.extend(this.size, before.byte === 0);
     const { reader, records } = this.#pass = this.#newPass(
       this.bookmark,
       checksum,
@@ -382,6 +408,7 @@ export class OpenFile {
     }
     // `finish` must not make a record of the half line before the damage.
     this.#pass = this.#newPass(this.bookmark);
+    this.#isWanted &&= this.bookmark.byte === 0;
   }
 
   #hasSameContent(): boolean {
@@ -410,12 +437,5 @@ export class OpenFile {
       plain: ofWholeFile === undefined ? this.handle : undefined,
       checksumOf: (end) => ofWholeFile ?? this.#check.checksumOf(end),
     });
-  }
-
-  #warn(message: string): void {
-    if (!this.#hasWarned) {
-      this.#context.stage.log.warn(message, { file: this.found.path });
-    }
-    this.#hasWarned = true;
   }
 }

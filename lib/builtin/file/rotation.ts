@@ -60,7 +60,9 @@ export async function findCopies(
     // Each comparison unpacks an archive, so only some are tried.
     yield* new Set([
       ...archives.slice(-rotatedArchivesMax).reverse(),
-      ...archives.values().filter((file) => file.modifiedMs >= modifiedMs)
+      ...archives.values().filter((file) =>
+        left.has(file) && file.modifiedMs >= modifiedMs
+      )
         .take(rotatedArchivesMax),
     ]);
   }

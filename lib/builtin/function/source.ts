@@ -30,6 +30,7 @@ import type { RunEnd } from "../../connector/schedule/last_run.ts";
 import { RunTimer } from "../../connector/schedule/run_timer.ts";
 import { scheduleOf } from "../../connector/schedule/schedule.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
+import { joinedConfig } from "../../records/pipeline/config_references.ts";
 
 export const driver: SourceDriver<PollOptions> = {
   open: (options, stage) => new Poller(options, stage),
@@ -129,7 +130,7 @@ class Poller implements Reader {
     process: NetworkProcess,
     from: Position,
   ): AsyncGenerator<ReadEvent, Position> {
-    const { config } = this.#options;
+    const config = joinedConfig(this.#options.config);
     let request: PageRequest = { start: { cursor: from.cursor, config } };
     // Pages without a cursor come again after a failure, so the position stays until the poll ends.
     for (let position = from, open = 0;; request = {}) {

@@ -40,8 +40,12 @@ function checksOf(options: HttpSourceOptions): Checks {
   };
 }
 
-function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
-  const port = new HttpPort(options, stage.log);
+function webhook(
+  options: HttpSourceOptions,
+  stage: StageContext,
+): Listener<HttpPort> {
+  let port = new HttpPort(options, stage.log);
+  let isHandedOver = false;
   let checks = checksOf(options);
   const typing = options.types && new RequestTyping(options.types, stage);
   const tally = new RequestTally(stage);
@@ -110,14 +114,25 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
   };
   return {
     collects: options.collect,
-    listen: (deliver, backlog) =>
-      port.listen((request) => answer(request, deliver), backlog),
+    async listen(deliver, backlog, open) {
+      const answerOne = (request: Request) => answer(request, deliver);
+      if (!open) return port.listen(answerOne, backlog);
+      port = open;
+      await port.edit(answerOne, options);
+    },
+    handOver() {
+      isHandedOver = true;
+      return port;
+    },
     renew(renewed: HttpSourceOptions) {
       checks = checksOf(renewed);
       return port.renew(renewed.tls);
     },
     dismissSenders: () => port.dismissSenders(),
-    close: () => port.close().finally(() => tally.close()),
+    async close() {
+      if (isHandedOver) return tally.close();
+      await port.close().finally(() => tally.close());
+    },
   };
 }
 

@@ -28,6 +28,11 @@ export function startCursor(createdNs: bigint): Cursor {
   return { createdNs, sequence: 0, timeNs: 0n, left: 0 };
 }
 
+/** The number of the first message that can have unsettled records. */
+export function firstUnsettled({ sequence, left }: Cursor): number {
+  return sequence + (left === 0 ? 1 : 0);
+}
+
 /** The start of the cursors of a message. */
 export function prefixOf(createdNs: bigint, message: Position): string {
   return `buffer ${createdNs} ${message.sequence} ${message.timeNs} `;

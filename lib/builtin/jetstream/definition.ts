@@ -1,4 +1,11 @@
 /** Defines the durable buffer `jetstream`. Its sink writes the stream, and its source reads it. */
+import {
+  bufferFields,
+  keepField,
+  maxBytesField,
+  partitionsField,
+  writerFacts,
+} from "../../connector/buffer/options.ts";
 import { storedAt, wordsBy } from "../../connector/cursor/words.ts";
 import {
   type BufferConnector,
@@ -7,7 +14,6 @@ import {
 } from "../../connector/definition.ts";
 import type { Uses } from "../../connector/facts.ts";
 import {
-  flag,
   group,
   hostOf,
   integer,
@@ -24,12 +30,6 @@ import {
   natsLibraries,
   streamName,
 } from "../nats/definition.ts";
-import {
-  bufferMessageBytes,
-  bufferMessageRecords,
-  bufferPartitionsMax,
-  bufferStreamBytes,
-} from "./limits.ts";
 
 const options = group({
   ...connectionFields,
@@ -37,34 +37,22 @@ const options = group({
     streamName,
     "A name that no other pipeline, cluster or program uses.",
   ),
-  partitions: optional(
-    integer(1, bufferPartitionsMax),
-    "Partitions for each source stage. The routers share them.",
-    { default: 4 },
-  ),
+  partitions: partitionsField(4, "The routers share them."),
   replicas: optional(
     integer(1, 5),
     "Copies of the stream. The default applies only when the stream is created.",
     { unset: "3 with three or more `servers`, else 1" },
   ),
-  max_bytes: optional(
-    integer(2 * bufferMessageBytes, Number.MAX_SAFE_INTEGER),
+  max_bytes: maxBytesField(
     "The size of the stream. An update can raise it, but not lower it.",
-    { default: bufferStreamBytes },
   ),
+  keep: keepField,
   monitoring: optional(
     list(url("http", "https")),
     "URLs of the monitoring ports. Unless they show `sync_interval: always`, `apply` and the log warn.",
     { readAs: [] },
   ),
-  id_metadata: optional(
-    flag,
-    "Adds the metadata `conveyor.source_id`, `conveyor.partition` and `conveyor.sequence`.",
-    { default: false },
-  ),
-  drain: optional(flag, "Sources wait, and the stages empty the stream.", {
-    default: false,
-  }),
+  ...bufferFields,
 }, (options) => connectionConflict(options));
 
 export type BufferOptions = ValueOf<typeof options>;
@@ -74,6 +62,13 @@ export const bufferReader: Spec<BufferOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({ uses: uses(options), forgetsSettled: true }),
+  places: (part) => {
+    const [, created, sequence, ns, left] =
+      /^buffer (\d+) (\d+) (\d+) (\d+)/.exec(part) ?? [];
+    if (created === undefined) return [];
+    const number = (BigInt(sequence!) << 32n) - BigInt(left!);
+    return [{ part, log: created, number, era: BigInt(ns!) }];
+  },
   words: wordsBy(
     [/^buffer \d+ 0 /, () => "at the start of the buffer"],
     [
@@ -92,18 +87,14 @@ export const bufferWriter: Spec<BufferOptions> = {
   facts: (options) => ({
     uses: uses(options),
     creates: `stream "${options.stream}"`,
-    replacesBy: [],
-    batch: {
-      maxRecords: 4 * bufferMessageRecords,
-      maxBytes: 4 * bufferMessageBytes,
-    },
+    ...writerFacts,
   }),
 };
 
 export const jetstream: BufferConnector = {
   name: "jetstream",
   summary: "Keeps the records of a pipeline in a NATS JetStream stream.",
-  forStages: nats.name,
+  forStages: `the connector for streams is "${nats.name}"`,
   libraries: natsLibraries,
   source: bufferReader,
   sink: bufferWriter,

@@ -6,6 +6,14 @@ import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { noteOmission } from "../../base/omission.ts";
 import type { BatchView } from "../../data/batch_view.ts";
+import { bufferMessageBytes } from "../../connector/buffer/limits.ts";
+import { pack, sharesOf } from "../../connector/buffer/messages.ts";
+import {
+  BufferWrite,
+  requireUndrained,
+  tooLarge,
+  tooLargeForBuffer,
+} from "../../connector/buffer/write.ts";
 import type { Connections } from "../../connector/connection/pool.ts";
 import type { Redialer } from "../../connector/connection/redialer.ts";
 import type {
@@ -16,7 +24,6 @@ import type {
   WriteCall,
   Writer,
 } from "../../connector/contract.ts";
-import { failureAt } from "../../connector/sink/write_encoded.ts";
 import {
   joinNats,
   type Nats,
@@ -26,15 +33,16 @@ import {
 import { natsRequestMs } from "../nats/limits.ts";
 import { checkPublishRights, requireReadRights } from "../nats/rights.ts";
 import type { BufferOptions } from "./definition.ts";
-import { bufferMessageBytes } from "./limits.ts";
-import { pack, sharesOf, subjectOf, subjectPrefix } from "./messages.ts";
 import {
   checkStream,
   ownStream,
   prepareStream,
   requireRoom,
 } from "./stream.ts";
+import { subjectOf, subjectPrefix } from "./subjects.ts";
 import { syncWarning } from "./sync_interval.ts";
+import { keepMsOf } from "../../connector/buffer/options.ts";
+import { countUnsettled } from "./kept.ts";
 
 export const driver: SinkDriver<BufferOptions> = {
   check: async (options, stage) => {
@@ -63,7 +71,16 @@ export const driver: SinkDriver<BufferOptions> = {
     ].filter((warning) => warning !== undefined);
   },
   open: (options, stage) => new BufferWriter(options, stage),
-  holds: async (options, stage) => {
+  holds: async (options, stage, cursors) => {
+    if (keepMsOf(options) > 0 && cursors) {
+      const { amount } = await withNats(
+        options,
+        (nats) => countUnsettled(nats, options, stage, cursors),
+      );
+      return amount > 0
+        ? `stream "${options.stream}" holds unsettled records`
+        : undefined;
+    }
     const info = await findStream(options, stage);
     return info?.state.messages
       ? `stream "${options.stream}" holds ${info.state.bytes} bytes of records`
@@ -79,15 +96,6 @@ export const driver: SinkDriver<BufferOptions> = {
 
 function findStream(options: BufferOptions, stage: StageName) {
   return withNats(options, (nats) => ownStream(nats, options, stage));
-}
-
-/** One call of `write`. */
-interface Writing {
-  readonly batch: BatchView;
-  readonly call: WriteCall;
-  /** 1 for each record that is written or refused. */
-  readonly settled: Uint8Array;
-  readonly refusals: Failure[];
 }
 
 class BufferWriter implements Writer {
@@ -125,13 +133,8 @@ class BufferWriter implements Writer {
     batch: BatchView,
     call: WriteCall,
   ): Promise<readonly Failure[]> {
-    const { stream, partitions, drain } = this.#options;
-    if (drain) {
-      throw new ConveyorError(
-        Code.Unavailable,
-        'The buffer takes no records while "drain" is set',
-      );
-    }
+    const { stream, partitions } = this.#options;
+    requireUndrained(this.#options);
     if (!this.#isPrepared) {
       this.#messageBytesMax = await prepareStream(
         nats,
@@ -139,39 +142,36 @@ class BufferWriter implements Writer {
         this.#stage,
       );
     }
-    const settled = new Uint8Array(batch.count);
-    const writing: Writing = { batch, call, settled, refusals: [] };
+    const write = new BufferWrite(batch);
     const outcomes = await Promise.allSettled(
       sharesOf(batch, partitions).map((share, partition) => {
         if (share.length === 0) return;
         const subject = subjectOf(stream, this.#stage.stageId, partition);
         return this.#publishing.run(
           [subject],
-          () => this.#publish(nats, subject, share, writing),
+          () => this.#publish(nats, subject, share, write, call),
         );
       }),
     );
     const failure = outcomes.find((each) => each.status === "rejected");
     this.#isPrepared = failure === undefined;
-    if (!failure && writing.refusals.length === 0) return [];
-    if (!settled.includes(1)) throw this.#explainFull(failure!.reason);
-    // If the whole batch were sent again, its repeats could keep a nearly full stream full.
-    const rest = [...settled.keys()].filter((i) => !settled[i]);
-    return writing.refusals.concat(rest.map((i) => failureAt(i)));
+    return write.failures(failure && this.#explainFull(failure.reason));
   }
 
   async #publish(
     { publisher, payloadBytesMax }: Nats,
     subject: string,
     share: readonly number[],
-    { batch, call, settled, refusals }: Writing,
+    write: BufferWrite,
+    call: WriteCall,
   ): Promise<void> {
     const bytesMax = Math.min(
       payloadBytesMax,
       this.#messageBytesMax,
       bufferMessageBytes,
     );
-    for (const { indexes, bytes } of pack(batch, share, bytesMax)) {
+    for (const message of pack(write.batch, share, bytesMax)) {
+      const { bytes } = message;
       await call.checkLease?.();
       call.signal.throwIfAborted();
       const refusal =
@@ -181,21 +181,14 @@ class BufferWriter implements Writer {
             '"max_msg_size" of the stream',
             this.#messageBytesMax,
           ) ??
-          tooLarge(
-            bytes,
-            'half of "max_bytes"',
-            Math.floor(this.#options.max_bytes / 2),
-          );
+          tooLargeForBuffer(bytes, this.#options);
       if (!refusal) {
         const before = this.#lastSequence;
         const [seq] = await publisher.publish([{ subject, payload: bytes }]);
         if (typeof seq !== "number") throw seq;
         this.#noteSequence(seq, before);
       }
-      for (const i of indexes) {
-        settled[i] = 1;
-        if (refusal) refusals.push(failureAt(i, refusal));
-      }
+      write.settle(message, refusal);
       // Before a mirror, a refused record is sent again. No later record may overtake it.
       if (refusal) return;
     }
@@ -223,16 +216,4 @@ class BufferWriter implements Writer {
       `The buffer is full: stream "${this.#options.stream}" has reached "max_bytes", so sources wait`,
     );
   }
-}
-
-function tooLarge(
-  { length }: Uint8Array,
-  limit: string,
-  bytesMax: number,
-): ConveyorError | undefined {
-  if (length <= bytesMax) return undefined;
-  return new ConveyorError(
-    Code.InvalidArgument,
-    `Cannot buffer a record of ${length} bytes: ${limit} is ${bytesMax}`,
-  );
 }

@@ -1,14 +1,16 @@
 /**
  * The reading side of the durable buffer. It deletes a message only after the cluster has stored a
  * cursor behind it. So a read starts at the first message of its partition, and skips the few
- * records that are settled but not deleted yet.
+ * records that are settled but not deleted yet. With `keep`, it starts at the message of its cursor.
  */
-import type { RecordId } from "../../../proto/messages/common.ts";
+import type { StreamInfo } from "@nats-io/jetstream";
 import { systemClock } from "../../base/clock.ts";
-import { crc32cIn } from "../../base/crc32c.ts";
 import { messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
+import { bufferTrimMs } from "../../connector/buffer/limits.ts";
+import { countRecords } from "../../connector/buffer/messages.ts";
+import { Unpacker } from "../../connector/buffer/unpacker.ts";
 import type { Redialer } from "../../connector/connection/redialer.ts";
 import type {
   Reader,
@@ -22,13 +24,14 @@ import type {
   BacklogInspector,
   StoredCursor,
 } from "../../connector/inspection.ts";
-import type { LagMeter } from "../../connector/lag.ts";
+import type { Fill, LagMeter } from "../../connector/lag.ts";
 import {
   type Nats,
   natsConnection,
   unlessMissing,
   withNats,
 } from "../nats/connection.ts";
+import { releaseMessage } from "../nats/frames.ts";
 import { orderedMessages } from "../nats/ordered_consumer.ts";
 import {
   covers,
@@ -40,6 +43,7 @@ import {
   type Cursor,
   cursorsOf,
   cursorText,
+  firstUnsettled,
   gapOf,
   parseCursor,
   placeOf,
@@ -48,19 +52,18 @@ import {
   startCursor,
 } from "./cursor.ts";
 import type { BufferOptions } from "./definition.ts";
-import {
-  bufferFullBytes,
-  bufferHeldMs,
-  bufferRepeatKeys,
-  bufferTrimMs,
-} from "./limits.ts";
-import { subjectOf, Unpacked } from "./messages.ts";
-import { RecentKeys } from "./recent_keys.ts";
+import { bufferFullBytes, bufferHeldMs } from "./limits.ts";
 import { ownStream, prepareStream } from "./stream.ts";
+import { subjectOf } from "./subjects.ts";
 import { syncWarning } from "./sync_interval.ts";
+import { keepMsOf } from "../../connector/buffer/options.ts";
+import { countUnsettled, findTime } from "./kept.ts";
+import { Retention } from "./retention.ts";
 
 export const driver: SourceDriver<BufferOptions> = {
   inspect: (...request) => Promise.resolve(bufferInspector(...request)),
+  findTime: (options, stage, question) =>
+    withNats(options, (nats) => findTime(nats, options, stage, question)),
   open: async (options, stage) => {
     await withNats(options, (nats) => prepareStream(nats, options, stage));
     const warning = await syncWarning(options);
@@ -68,15 +71,6 @@ export const driver: SourceDriver<BufferOptions> = {
     return new BufferReader(options, stage);
   },
 };
-
-/** Decides which records of a message are new. */
-interface Novelty {
-  /** The number of records at the end of the message that lie after the cursor. */
-  readonly unread: number;
-  readonly recent: RecentKeys;
-  /** When the stream stored the message. */
-  readonly atMs: number;
-}
 
 class BufferReader implements Reader {
   readonly lag: LagMeter;
@@ -89,6 +83,7 @@ class BufferReader implements Reader {
   readonly #trimmed = new Map<number, Position>();
   /** By partition, the cursor whose message the previous read did not find. */
   readonly #doubted = new Map<number, string | undefined>();
+  readonly #retention: Retention | undefined;
   readonly #closing = new AbortController();
   readonly #trimming: Promise<void>;
 
@@ -97,6 +92,9 @@ class BufferReader implements Reader {
     this.#stage = stage;
     this.#connection = natsConnection(options);
     this.lag = bufferLag(this.#connection, options, stage);
+    this.#retention = keepMsOf(options) > 0
+      ? new Retention(options, stage.memory)
+      : undefined;
     this.#trimming = this.#keepTrimming();
   }
 
@@ -106,7 +104,7 @@ class BufferReader implements Reader {
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
     const { partition, signal, until } = start;
-    const { stream, partitions } = this.#options;
+    const { stream } = this.#options;
     const first = yield* this.#begin(start);
     if (first === undefined) return;
     const { createdNs } = first;
@@ -116,14 +114,16 @@ class BufferReader implements Reader {
     if (text !== start.cursor) yield { kind: "progress", cursor: text };
     // A router can be killed after it has stored the cursor, and before it has deleted the messages.
     this.#untrimmed.set(partition, first);
+    this.#retention?.follow(partition, signal);
     let last: Cursor | undefined = first;
-    const recent = new RecentKeys(bufferRepeatKeys / partitions);
+    const unpacker = new Unpacker(this.#options);
     const subject = subjectOf(stream, this.#stage.stageId, partition);
     const endSequence = until
       ? await lastSequence(this.#connection, stream, subject)
       : Infinity;
     if (endSequence === 0) return yield* this.#end(partition);
-    const selection = { stream, subject, firstSequence: 1, watches: true };
+    const firstSequence = await this.#firstToRead(first);
+    const selection = { stream, subject, firstSequence, watches: true };
     const pulls = orderedMessages(this.#connection, selection, signal);
     let taken: Position | undefined;
     let wasHeld = false;
@@ -147,8 +147,8 @@ class BufferReader implements Reader {
         }
         const prefix = prefixOf(createdNs, each);
         const atMs = Number(timeNs / 1_000_000n);
-        const records = Unpacked.of(message.data);
-        if (!records) {
+        const count = countRecords(message.data);
+        if (count === 0) {
           this.#stage.log.warn("Skipping a message that no router wrote", {
             stream,
             sequence,
@@ -160,9 +160,11 @@ class BufferReader implements Reader {
           ? last.left
           : 0;
         const batch = new BatchBuilder();
-        const lefts = records
-          ? this.#addNew(batch, records, { unread, recent, atMs })
-          : [];
+        const lefts = count === 0
+          ? []
+          : unpacker.addNew(batch, message.data, count - unread, atMs)
+            .map((i) => count - 1 - i);
+        releaseMessage(message.data);
         if (batch.count === 0) batch.release();
         else {
           // With this cursor, a restart notices if the message is gone.
@@ -197,9 +199,20 @@ class BufferReader implements Reader {
     yield { kind: "end" };
     const cursor = this.#untrimmed.get(partition);
     if (!cursor) return;
+    if (this.#retention) return await this.#trimKept(this.#retention);
     await this.#connection.use((nats) =>
       unlessMissing(this.#trim(nats, partition, cursor))
     );
+  }
+
+  /** A stream that has lost its latest messages can have new ones before the number of the cursor. */
+  async #firstToRead({ sequence, timeNs }: Cursor): Promise<number> {
+    const { keep, stream } = this.#options;
+    const foundNs = keep > 0 &&
+      await this.#connection.use((nats) =>
+        timeOfMessage(nats, stream, sequence)
+      );
+    return foundNs === timeNs ? sequence : 1;
   }
 
   /** Reports a gap, and returns the cursor to start from. Undefined if the read must start again. */
@@ -252,29 +265,6 @@ class BufferReader implements Reader {
     return isGone && !(trimmed && covers(trimmed, taken));
   }
 
-  /** Adds the unread records of a message, without repeats. Returns `left` of each one's cursor. */
-  #addNew(
-    batch: BatchBuilder,
-    records: Unpacked,
-    { unread, recent, atMs }: Novelty,
-  ): number[] {
-    const { view, count, payloads: { starts, ends } } = records;
-    const lefts: number[] = [];
-    for (let i = 0, left = count - 1; i < count; i++, left--) {
-      const key = records.idempotencyKey(i);
-      const checksum = crc32cIn(view, starts[i]!, ends[i]!) | 0;
-      // Settled records are remembered too, because their repeats can follow.
-      if (recent.isRepeat(key, checksum, atMs) || left >= unread) continue;
-      lefts.push(left);
-      batch.idempotencyKey.raw(key);
-      records.copy(i, batch);
-      if (this.#options.id_metadata) {
-        batch.add({ metadata: idMetadata(records.id(i)) });
-      } else batch.end();
-    }
-    return lefts;
-  }
-
   /** Retries failed deletions. If the stream is full, no later cursor would cause another attempt. */
   async #keepTrimming(): Promise<void> {
     const { signal } = this.#closing;
@@ -282,14 +272,8 @@ class BufferReader implements Reader {
     while (!signal.aborted) {
       await pause(bufferTrimMs, signal);
       try {
-        for (const [partition, cursor] of [...this.#untrimmed]) {
-          await this.#connection.use((nats) =>
-            unlessMissing(this.#trim(nats, partition, cursor))
-          );
-          if (this.#untrimmed.get(partition) === cursor) {
-            this.#untrimmed.delete(partition);
-          }
-        }
+        if (this.#retention) await this.#trimKept(this.#retention);
+        else await this.#trimSettled();
         wasFailing = false;
       } catch (error) {
         if (!wasFailing) {
@@ -303,16 +287,39 @@ class BufferReader implements Reader {
     }
   }
 
-  async #trim(nats: Nats, partition: number, cursor: Cursor): Promise<void> {
+  async #trimSettled(): Promise<void> {
+    for (const [partition, cursor] of [...this.#untrimmed]) {
+      await this.#connection.use((nats) =>
+        unlessMissing(this.#trim(nats, partition, cursor))
+      );
+      if (this.#untrimmed.get(partition) === cursor) {
+        this.#untrimmed.delete(partition);
+      }
+    }
+  }
+
+  async #trimKept(retention: Retention): Promise<void> {
+    await this.#connection.use((nats) =>
+      unlessMissing(
+        retention.trim(nats, this.#untrimmed, this.#trim.bind(this, nats)),
+      )
+    );
+  }
+
+  async #trim(
+    nats: Nats,
+    partition: number,
+    cursor: Cursor,
+    firstKept = firstUnsettled(cursor),
+  ): Promise<void> {
     const { stream } = this.#options;
-    const firstKept = cursor.sequence + (cursor.left === 0 ? 1 : 0);
     // The server treats a bound of 1 as no bound, and would delete every message.
     if (firstKept <= 1) return;
     if (await timeOfMessage(nats, stream, cursor.sequence) !== cursor.timeNs) {
       return;
     }
     const filter = subjectOf(stream, this.#stage.stageId, partition);
-    if (cursor.left === 0) this.#trimmed.set(partition, cursor);
+    if (firstKept > cursor.sequence) this.#trimmed.set(partition, cursor);
     await nats.manager.streams.purge(stream, { filter, seq: firstKept });
   }
 }
@@ -321,34 +328,52 @@ function idleWith(roomBytes = Infinity): ReadEvent {
   return { kind: "idle", ...roomBytes < bufferFullBytes && { isFull: true } };
 }
 
-function idMetadata(id: RecordId): Record<string, string> {
-  return {
-    "conveyor.source_id": id.sourceId,
-    "conveyor.partition": `${id.partition}`,
-    "conveyor.sequence": `${id.sequenceNumber}`,
-  };
-}
-
-/** The lag of a buffer. The reader deletes what is settled, so all messages of its partitions count. */
+/** The lag of a buffer. Without `keep`, the reader deletes what is settled, so all messages of its partitions count. */
 function bufferLag(
   connection: Redialer<Nats>,
-  { stream }: BufferOptions,
-  { stageId }: StageName,
+  options: BufferOptions,
+  stage: StageName,
 ): LagMeter {
+  const { stream, keep } = options, { stageId } = stage;
   const subjects_filter = subjectOf(stream, stageId, 0).replace(/0$/, "*");
   return {
     unit: "batches",
+    // The records that `keep` holds expire while the read is idle.
+    doubtsIdle: keep > 0,
     async measure(cursors) {
       const info = await connection.use(({ manager }) =>
         unlessMissing(manager.streams.info(stream, { subjects_filter }))
       );
-      const { subjects = {}, last_seq: end = 0 } = info?.state ?? {};
+      if (!info) return { amount: 0, end: 0 };
+      const { subjects = {}, last_seq: end, messages } = info.state;
+      if (keep > 0) {
+        const distance = await connection.use((nats) =>
+          countUnsettled(nats, options, stage, cursors)
+        );
+        // Other routers read the other partitions.
+        const unsettled = distance.amount * options.partitions / cursors.size;
+        const share = Math.min(1, unsettled / Math.max(1, messages));
+        return { ...distance, buffer: fillOf(info, share) };
+      }
       let amount = 0;
       for (const partition of cursors.keys()) {
         amount += subjects[subjectOf(stream, stageId, partition)] ?? 0;
       }
-      return { amount, end };
+      return { amount, end, buffer: fillOf(info, 1) };
     },
+  };
+}
+
+/** `waitingShare` of the messages are not settled. Undefined if the stream has no bound. */
+function fillOf(
+  { state, config }: StreamInfo,
+  waitingShare: number,
+): Fill | undefined {
+  return config.max_bytes <= 0 ? undefined : {
+    bytes: state.bytes,
+    waitingBytes: Math.round(state.bytes * waitingShare),
+    capacityBytes: config.max_bytes,
+    oldestMs: state.messages > 0 ? Date.parse(state.first_ts) : undefined,
   };
 }
 

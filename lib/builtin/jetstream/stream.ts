@@ -21,7 +21,7 @@ import {
 } from "../nats/connection.ts";
 import { relatedNames } from "../../base/related.ts";
 import type { BufferOptions } from "./definition.ts";
-import { subjectPrefix } from "./messages.ts";
+import { subjectPrefix } from "./subjects.ts";
 
 const ownerKey = "conveyor.pipeline";
 /** The error codes of JetStream for too many streams, and for a stream above the account's size. */

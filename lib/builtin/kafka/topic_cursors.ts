@@ -2,6 +2,7 @@
  * The cursor of a source with `topics`: `NAME=CURSOR` for each topic, with spaces between them. Each entry
  * is what a source of that one topic would store, so an edit between `topic` and `topics` keeps the place.
  */
+import type { LogPlace } from "../../connector/cursor/rewind.ts";
 
 /** The cursors by the names of their topics. The cursor of a source with `topic` has the name "". */
 export function cursorsIn(text = ""): Map<string, string> {
@@ -9,6 +10,21 @@ export function cursorsIn(text = ""): Map<string, string> {
     text.matchAll(/(?:^| )(?:([\w.-]+)=)?(kafka:\S+)/g),
     ([, name = "", cursor]) => [name, cursor!],
   ));
+}
+
+/** The log of each topic is its origin, and the era is the leader's epoch. */
+export function topicPlaces(text: string): LogPlace[] {
+  return Array.from(
+    text.matchAll(
+      /(?<=^| )(?:[\w.-]+=)?(kafka:\S+)@(-?\d+)(?:~[\d.]+)?:(\d+)/g,
+    ),
+    ([part, log, epoch, offset]) => ({
+      part,
+      log: log!,
+      number: BigInt(offset!),
+      era: epoch === "-1" ? undefined : BigInt(epoch!),
+    }),
+  );
 }
 
 /** The cursor that may belong to this topic. Only its id can show that it does. */

@@ -26,7 +26,10 @@ import {
 } from "../../connector/connection/pool.ts";
 import { Redialer } from "../../connector/connection/redialer.ts";
 import { Shared } from "../../connector/connection/shared.ts";
+import { readSocket } from "../../net/http2/socket_reader.ts";
+import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import { connectionFields, type ConnectionOptions } from "./definition.ts";
+import { Frames } from "./frames.ts";
 import { natsConnectMs, natsRequestMs } from "./limits.ts";
 import { foreignAnswer, noStreamAnswers, Publisher } from "./publisher.ts";
 
@@ -81,8 +84,24 @@ export async function withNats<T>(
   return await connection.use(work);
 }
 
-/** The transport of the library leaves its socket open if the server accepts it and never greets. */
-class ClosingTransport extends NodeTransport {
+class Transport extends NodeTransport {
+  /** The parser gets whole messages, which it need not copy. */
+  override setupHandlers(): void {
+    super.setupHandlers();
+    const frames = new Frames((frame) => {
+      this.yields.push(frame);
+      this.signal.resolve();
+    });
+    this.socket.removeAllListeners("data");
+    readSocket(this.socket, (chunk) => frames.add(chunk));
+  }
+
+  /** The library joins what it sends into a new buffer. It notices a failed write when it reads. */
+  override send(frame: Uint8Array): void {
+    this._send(frame).then(() => releaseBytes(frame), () => {});
+  }
+
+  /** The library leaves its socket open if the server accepts it and never greets. */
   override async close(error?: Error): Promise<void> {
     await super.close(error);
     this.discard();
@@ -136,7 +155,7 @@ async function dial(
 ): Promise<Nats> {
   // Without "host", the library checks the certificate of an IP address against "localhost".
   const host = server.replace(/^\[|\]?:\d+$/g, "");
-  setTransportFactory({ factory: () => new ClosingTransport() });
+  setTransportFactory({ factory: () => new Transport() });
   const core = await NatsConnectionImpl.connect({
     name: "conveyor",
     servers: server,

@@ -16,6 +16,7 @@ import { Rest } from "../../connector/source/rest.ts";
 import { hasNatsCode, type Nats } from "./connection.ts";
 import {
   natsConsumerIdleMs,
+  natsCounterIdleMs,
   natsPullBytes,
   natsPullMessages,
   natsPullMs,
@@ -76,8 +77,20 @@ export async function* orderedMessages(
   }
 }
 
+/** Only a consumer counts the messages of a subject from a position on. */
+export async function countFrom(
+  nats: Nats,
+  selection: Selection,
+): Promise<number> {
+  const counter = await addConsumer(nats, selection, natsCounterIdleMs);
+  // The login may lack this right. The server then removes the idle consumer.
+  await nats.manager.consumers.delete(selection.stream, counter.name)
+    .catch(() => {});
+  return counter.num_pending;
+}
+
 /** Adds a consumer without acks, which the server removes after `idleMs` without a request. */
-export function addConsumer(
+function addConsumer(
   { manager }: Nats,
   { stream, subject, firstSequence }: Selection,
   idleMs: number,

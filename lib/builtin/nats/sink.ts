@@ -6,7 +6,6 @@ import type { Log } from "../../base/log.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { fieldText } from "../../data/field.ts";
 import type { Failure, SinkDriver } from "../../connector/contract.ts";
-import { warnedNamesMax } from "../../connector/limits.ts";
 import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import {
   encodingFault,
@@ -38,11 +37,6 @@ const tooLarge = [10054, 10097];
 const isBusy =
   /maximum (bytes|messages) exceeded|too many|temporarily|offline|in process/;
 
-const commandWarning =
-  'Metadata dropped: a header that begins with "Nats-" is a command to the server. To keep the value, rename it in a function';
-
-type Warn = (header: string) => void;
-
 interface Message extends Outgoing {
   /** The index of its record in the batch. */
   readonly i: number;
@@ -58,19 +52,13 @@ export const driver: SinkDriver<NatsSinkOptions> = {
     }),
   open: (options, { log }) => {
     const connections = joinNats(options);
-    const warned = new Set<string>();
-    const warn: Warn = (header) => {
-      if (warned.has(header) || warned.size >= warnedNamesMax) return;
-      warned.add(header);
-      log.warn(commandWarning, { header });
-    };
     return {
       write: async (batch, call) => {
         const messages: Message[] = [];
         const refusals: Failure[] = [];
         for (let i = 0; i < batch.count; i++) {
           try {
-            messages.push(messageFor(batch, i, options, warn));
+            messages.push(messageFor(batch, i, options));
           } catch (error) {
             refusals.push(failureAt(i, encodingFault(error)));
           }
@@ -199,18 +187,13 @@ function messageFor(
   batch: BatchView,
   i: number,
   options: NatsSinkOptions,
-  warn: Warn,
 ): Message {
   const subject = subjectOf(batch, i, options);
   const sent = headers();
   for (const [name, given] of headersOfMetadata(batch.metadata(i))) {
     const value = given ?? "";
     // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
-    if (/^nats-/i.test(name)) {
-      warn(name);
-      continue;
-    }
-    sent.append(name, value);
+    sent.append(/^nats-/i.test(name) ? `Original-${name}` : name, value);
     if (value !== value.trim()) {
       throw refusal(
         `NATS would drop the spaces around the metadata ${

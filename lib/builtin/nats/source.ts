@@ -3,15 +3,14 @@ import type { StreamInfo } from "@nats-io/jetstream";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { SourceDriver } from "../../connector/contract.ts";
 import type { LagMeter } from "../../connector/lag.ts";
-import { type Nats, natsConnection, withNats } from "./connection.ts";
+import { natsConnection, withNats } from "./connection.ts";
 import {
   filterOf,
   type NatsSinkOptions,
   type NatsSourceOptions,
 } from "./definition.ts";
 import { findTime } from "./find_time.ts";
-import { natsCounterIdleMs } from "./limits.ts";
-import { addConsumer, type Selection } from "./ordered_consumer.ts";
+import { countFrom } from "./ordered_consumer.ts";
 import { requireReadRights } from "./rights.ts";
 import {
   parseCursor,
@@ -107,13 +106,4 @@ function streamLag(options: NatsSourceOptions): LagMeter {
       });
     },
   };
-}
-
-/** Only a consumer counts the messages of a subject from a position on. */
-async function countFrom(nats: Nats, selection: Selection): Promise<number> {
-  const counter = await addConsumer(nats, selection, natsCounterIdleMs);
-  // The login may lack this right. The server then removes the idle consumer.
-  await nats.manager.consumers.delete(selection.stream, counter.name)
-    .catch(() => {});
-  return counter.num_pending;
 }

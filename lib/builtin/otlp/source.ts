@@ -5,10 +5,11 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { withIpv6 } from "../../base/dual_stack.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
+import { portBounds } from "../../net/rpc/port_bounds.ts";
 import { RpcServer } from "../../net/rpc/server.ts";
 import { decompressing } from "../../net/runtime/compressed_calls.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
-import type { SourceDriver } from "../../connector/contract.ts";
+import type { SourceDriver, StageContext } from "../../connector/contract.ts";
 import type { Deliver, Listener } from "../../connector/listener_contract.ts";
 import { digest } from "../../connector/digest.ts";
 import { PortCredentials } from "../../connector/http/http_credentials.ts";
@@ -31,25 +32,53 @@ import {
 import { OpenKeys } from "./request_keys.ts";
 
 export const driver: SourceDriver<OtlpSourceOptions> = {
-  open(options, stage): Listener {
-    const { log } = stage;
-    const tally = new RequestTally(stage);
-    const receiver = options.protocol === "grpc"
-      ? grpcReceiver(options, log, tally)
-      : httpReceiver(options, brokenTextWarning(log), tally, log);
+  open(options, stage): Listener<Port> {
+    let port = portOf(options, stage);
+    let isHandedOver = false;
     return {
       collects: options.collect,
-      listen: (deliver, backlog) =>
-        receiver.listen(acceptor(deliver, options.split, tally), backlog),
-      renew: (renewed: OtlpSourceOptions) => receiver.renew(renewed),
-      dismissSenders: () => receiver.dismissSenders(),
+      async listen(deliver, backlog, open) {
+        const own = open ?? port;
+        own.accept = acceptor(deliver, options.split, own.tally);
+        if (!open) {
+          return own.receiver.listen(
+            (...call) => own.accept!(...call),
+            backlog,
+          );
+        }
+        port = open;
+        await open.receiver.renew(options);
+      },
+      handOver() {
+        isHandedOver = true;
+        return port;
+      },
+      renew: (renewed: OtlpSourceOptions) => port.receiver.renew(renewed),
+      dismissSenders: () => port.receiver.dismissSenders(),
       close: async () => {
-        await receiver.close();
-        tally.close();
+        if (isHandedOver) return;
+        await port.receiver.close();
+        port.tally.close();
       },
     };
   },
 };
+
+/** What outlasts an edit of the stage. */
+interface Port {
+  readonly receiver: Receiver;
+  readonly tally: RequestTally;
+  accept?: Accept;
+}
+
+function portOf(options: OtlpSourceOptions, stage: StageContext): Port {
+  const { log } = stage;
+  const tally = new RequestTally(stage);
+  const receiver = options.protocol === "grpc"
+    ? grpcReceiver(options, log, tally)
+    : httpReceiver(options, brokenTextWarning(log), tally, log);
+  return { receiver, tally };
+}
 
 function acceptor(
   deliver: Deliver,
@@ -129,7 +158,7 @@ function grpcReceiver(
     throw error;
   };
   return {
-    async listen(accept, backlog) {
+    async listen(accept) {
       // The port may have been in use at the last attempt.
       await server?.close();
       server = new RpcServer(
@@ -137,7 +166,7 @@ function grpcReceiver(
         (path, error) =>
           log.error("Request failed", { path, error: messageOf(error) }),
         decompressing(grpcCoding("zstd", messageBytesMax)),
-        backlog.counts.bytesMax / 4,
+        portBounds(log),
         log,
       );
       for (const signal of signals) {

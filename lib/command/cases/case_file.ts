@@ -9,6 +9,7 @@ import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 import { readText } from "../../apply/files.ts";
 import { FormNodes } from "../../apply/form_nodes.ts";
 import { loadPipelines } from "../../apply/pipeline_file.ts";
+import { boundedYaml, yamlValue } from "../../apply/yaml_bounds.ts";
 import { casesSuffix } from "../pipeline_file/pipeline_folders.ts";
 import { type CaseForm, CaseReader } from "./case_reader.ts";
 import { numberOf } from "./values.ts";
@@ -70,15 +71,18 @@ export async function readCases(file: string): Promise<readonly Case[]> {
 function parsed(file: string, text: string, lineCounter: LineCounter) {
   try {
     const options = { lineCounter, merge: true, stringKeys: true };
-    const document = parseDocument(text, options) as Document.Parsed;
+    const document = boundedYaml(
+      text,
+      () => [parseDocument(text, options) as Document.Parsed],
+    )[0]!;
     if (document.errors[0]) throw document.errors[0];
     visit(document, {
       Scalar: (_, node) => {
         if (typeof node.value === "number") node.value = numberOf(node.source!);
       },
     });
-    const form: unknown = document.toJS();
-    return { form, nodes: new FormNodes(document, document.contents) };
+    const form = yamlValue(document);
+    return { form, nodes: new FormNodes(document.contents) };
   } catch (cause) {
     const reason = messageOf(cause).split("\n")[0]!.replace(/:$/, "");
     throw new ConveyorError(

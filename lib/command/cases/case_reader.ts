@@ -20,6 +20,7 @@ export interface CaseForm {
   readonly input: readonly MessageInit<Record>[] | string;
   /** By stage. */
   readonly lookups: ReadonlyMap<string, readonly LookupStandIn[]>;
+  readonly transforms: ReadonlyMap<string, readonly TransformStandIn[]>;
   readonly fetch: readonly FetchStandIn[];
   readonly sinks: ReadonlyMap<string, readonly Mapping[]>;
   readonly deadLetters: readonly Mapping[];
@@ -30,11 +31,20 @@ export interface LookupStandIn {
   readonly found: Texts;
 }
 
+export interface TransformStandIn {
+  readonly when: Mapping;
+  /** Each has only the parts that the case states. */
+  readonly outputs: readonly MessageInit<Record>[];
+  /** Set if the transform refuses the record. */
+  readonly error: string | undefined;
+}
+
 type Texts = { readonly [name: string]: string };
 type Named = { readonly id: string };
 type Read<T> = (value: unknown, path: string) => T;
 
 const encoder = new TextEncoder();
+const onePayloadRule = 'must have either "json" or "text"';
 
 /** After a fault, each method returns a value that is only good for further checks. */
 export class CaseReader {
@@ -67,7 +77,7 @@ export class CaseReader {
     const form = this.#mapping(
       value,
       path,
-      "name source input lookups fetch sinks dead_letters",
+      "name source input lookups transforms fetch sinks dead_letters",
     );
     const { stages, sources, sinks } = pipeline;
     if (!form.input) {
@@ -85,6 +95,14 @@ export class CaseReader {
         `${path}.lookups`,
         stages.filter(({ kind }) => kind === "lookup"),
         this.#lookup,
+      ),
+      transforms: this.#byStage(
+        form.transforms,
+        `${path}.transforms`,
+        stages.filter(({ kind, selector }) =>
+          kind === "transform" && selector.hosted?.kind !== "dedupe"
+        ),
+        this.#transform,
       ),
       fetch: this.#list(form.fetch, `${path}.fetch`, this.#fetch),
       sinks: this.#byStage(form.sinks, `${path}.sinks`, sinks, this.#fields),
@@ -110,23 +128,45 @@ export class CaseReader {
   }
 
   #record: Read<MessageInit<Record>> = (value, path) => {
+    const parts = this.#parts(value, path);
+    if (!parts.payload) this.#fault(path, onePayloadRule, value);
+    return parts;
+  };
+
+  /** The parts of a record that the mapping states. */
+  #parts: Read<MessageInit<Record>> = (value, path) => {
     const names = "json text key type metadata event_time";
     const form = this.#mapping(value, path, names);
     const text = (name: string) =>
       this.#text(form[name] ?? "", `${path}.${name}`);
-    if ("json" in form === "text" in form) {
-      this.#fault(path, 'must have either "json" or "text"', value);
+    if ("json" in form && "text" in form) {
+      this.#fault(path, onePayloadRule, value);
     }
     const eventTime = readTimestamp(text("event_time"));
     if (form.event_time && !eventTime) {
       this.#fault(`${path}.event_time`, momentRule, form.event_time);
     }
     return {
-      payload: encoder.encode(JSON.stringify(form.json) ?? text("text")),
-      key: encoder.encode(text("key")),
-      recordType: text("type"),
-      metadata: this.#texts(form.metadata, `${path}.metadata`),
-      eventTime,
+      ...("json" in form || "text" in form) &&
+        { payload: encoder.encode(JSON.stringify(form.json) ?? text("text")) },
+      ..."key" in form && { key: encoder.encode(text("key")) },
+      ..."type" in form && { recordType: text("type") },
+      ..."metadata" in form &&
+        { metadata: this.#texts(form.metadata, `${path}.metadata`) },
+      ...eventTime && { eventTime },
+    };
+  };
+
+  #transform: Read<TransformStandIn> = (value, path) => {
+    const form = this.#mapping(value, path, "when outputs error");
+    const { when, outputs, error } = form;
+    if ((outputs == null) === (error == null)) {
+      this.#fault(path, 'must have either "outputs" or "error"', value);
+    }
+    return {
+      when: this.#fields(when ?? {}, `${path}.when`),
+      outputs: this.#list(outputs, `${path}.outputs`, this.#parts),
+      error: error == null ? undefined : this.#text(error, `${path}.error`),
     };
   };
 

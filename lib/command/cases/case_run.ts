@@ -7,29 +7,33 @@ import {
   PipelineTrial,
   type TrialEvent,
 } from "../../function/pipeline_trial.ts";
-import type { LookupPort } from "../../records/flow/ports.ts";
+import type { LookupPort, TransformPort } from "../../records/flow/ports.ts";
 import { reachableTwice } from "../../records/pipeline/graph.ts";
 import { targetsOf } from "../../records/pipeline/route.ts";
 import type {
   CompiledPipeline,
+  CompiledStage,
   LookupStage,
 } from "../../records/pipeline/types.ts";
 import { AddressDirectory } from "../../hosting/addresses/address_directory.ts";
 import { Grants } from "../../hosting/stages/grants.ts";
+import { configValues } from "../../hosting/stages/secrets.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { LookupStatus } from "../../../proto/messages/lookup.ts";
-import { lookupService } from "../../../proto/services.ts";
+import { TransformStatus } from "../../../proto/messages/transform.ts";
+import { lookupService, transformService } from "../../../proto/services.ts";
 import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { inputFlags } from "../commands/shared_flags.ts";
 import { readRecords } from "../records/record_input.ts";
 import { sourceReading } from "../records/source_reading.ts";
 import type { Case } from "./case_file.ts";
-import type { LookupStandIn } from "./case_reader.ts";
+import type { LookupStandIn, TransformStandIn } from "./case_reader.ts";
 import { type Actual, differences, matches } from "./comparison.ts";
 import { type Mapping, scalarText } from "./values.ts";
 
 const { batchLookup } = lookupService.methods;
+const { processBatch } = transformService.methods;
 
 /** Returns the lines that say why the case fails. Empty if it passes. */
 export async function runCase(
@@ -37,37 +41,97 @@ export async function runCase(
   note: (text: string) => void,
 ): Promise<readonly string[]> {
   try {
+    const unstated = new Map<string, string>();
+    const grants = new Grants(true);
     await using trial = await PipelineTrial.start(withStandIns(given), {
-      standIn: (stage) =>
-        stage.kind === "lookup" &&
-          (!stage.selector.address || given.lookups.has(stage.id))
-          ? lookupPort(stage, given.lookups.get(stage.id) ?? [])
-          : undefined,
-      addresses: new AddressDirectory({ grants: new Grants(true) }),
+      standIn: (stage) => standInFor(stage, given, unstated),
+      readConfig: (written) => configValues(written, grants),
+      addresses: new AddressDirectory({ grants }),
     });
-    for (const id of trial.skippedStages) {
-      note(`Stage "${id}" needs a service, so records pass it unchanged`);
-    }
     const events: TrialEvent[] = [];
     for await (const records of inputOf(given, note)) {
       for await (const event of trial.run(given.source, records)) {
         events.push(event);
       }
     }
+    if (unstated.size > 0) return [...unstated.values()];
     return diffOf(given, events);
   } catch (error) {
     return messageOf(error).split("\n");
   }
 }
 
+/** Undefined for a stage that runs. `unstated` gets a line for each transform that meets a record without an answer. */
+function standInFor(
+  stage: CompiledStage,
+  { lookups, transforms }: Case,
+  unstated: Map<string, string>,
+): TransformPort | undefined {
+  const { id, selector: { address, hosted } } = stage;
+  if (stage.kind === "lookup") {
+    if (address && !lookups.has(id)) return undefined;
+    return lookupPort(stage, lookups.get(id) ?? []);
+  }
+  if ((address || hosted) && !transforms.has(id)) return undefined;
+  return transformPort(transforms.get(id) ?? [], (record) => {
+    if (unstated.has(id)) return;
+    const lack = transforms.has(id)
+      ? 'has no entry whose "when" matches'
+      : "needs a service for";
+    const text = quote(fieldsOf(record)("text") ?? "");
+    unstated.set(
+      id,
+      `stage ${
+        quote(id)
+      } ${lack} the record ${text}: state its outputs under "transforms"`,
+    );
+  });
+}
+
+/** The first stand-in that matches a record answers. An output keeps the parts of its input that it does not state. */
+function transformPort(
+  standIns: readonly TransformStandIn[],
+  noteUnstated: (record: Record) => void,
+): TransformPort {
+  const answer = (record: Record) => {
+    const actual = fieldsOf(record);
+    const standIn = standIns.find(({ when }) => matches(when, actual));
+    if (!standIn) noteUnstated(record);
+    const { outputs = [], error } = standIn ?? {};
+    const originalId = record.id;
+    if (error !== undefined) {
+      const refusal = { errorMessage: error, recordAtFault: true };
+      return { originalId, status: TransformStatus.Error, ...refusal };
+    }
+    return {
+      originalId,
+      status: outputs.length > 0
+        ? TransformStatus.Success
+        : TransformStatus.Filtered,
+      outputRecords: outputs.map((parts) => ({ ...record, ...parts })),
+    };
+  };
+  return {
+    call: (request) => {
+      const { records } = processBatch.request.decode(request).inputBatch!;
+      const results = records.map(answer);
+      return Promise.resolve(processBatch.response.encode({ results }));
+    },
+  };
+}
+
 /** A function has no network, even without a stand-in. A lookup's answer never changes, so its retries do not pause. */
-function withStandIns({ pipeline, fetch: standIns }: Case): CompiledPipeline {
+function withStandIns(
+  { pipeline, transforms, fetch: standIns }: Case,
+): CompiledPipeline {
   const stages = pipeline.stages.map((stage) => {
     if (stage.kind === "lookup") {
       const retry = { ...stage.retry, initialBackoffMs: 1, maxBackoffMs: 1 };
       return { ...stage, retry };
     }
-    const { hosted } = stage.selector;
+    const { hosted, config: _, ...ofService } = stage.selector;
+    // A stand-in answers as a service does.
+    if (transforms.has(stage.id)) return { ...stage, selector: ofService };
     if (hosted?.kind !== "function") return stage;
     const selector = { ...stage.selector, hosted: { ...hosted, standIns } };
     return { ...stage, selector };

@@ -1,7 +1,7 @@
 /** The commands for dead letters. */
 import type { Flag } from "../../cli/flags.ts";
 import { type Command, late } from "../command.ts";
-import { fromSource, pipelineFlag, wait } from "./shared_flags.ts";
+import { forceReplay, fromSource, wait, where } from "./shared_flags.ts";
 
 /** Flags that select dead letters. */
 const letterFlags: readonly Flag[] = [
@@ -18,6 +18,8 @@ const letterFlags: readonly Flag[] = [
     value: "TIME",
     help: "only failures before this time",
   },
+  where,
+  { name: "search", value: "TEXT", help: "only with this text, in any case" },
 ];
 const scope: Flag = {
   name: "scope",
@@ -47,8 +49,9 @@ export const letterCommands: readonly Command[] = [
   },
   {
     name: "letters get",
-    words: ["ID"],
-    help: "print a dead letter and its record",
+    words: ["[ID]"],
+    help: "print one dead letter and its record",
+    flags: [...letterFlags, scope],
     output: "yaml",
     run: late("./letters/letters", "get"),
   },
@@ -56,13 +59,24 @@ export const letterCommands: readonly Command[] = [
     name: "letters replay",
     words: ["[ID…]"],
     help: "send dead letters through their pipelines again",
-    flags: [...letterFlags, scope, all, fromSource, {
+    flags: [...letterFlags, scope, all, fromSource, forceReplay, {
       name: "file",
       short: "f",
       value: "FILE",
       help: "with --data-dir: store the pipeline of this file first",
     }, wait],
-    run: late("./letters/letters", "replay"),
+    run: late("./letters/replays", "replay"),
+  },
+  {
+    name: "letters replays",
+    help: "show the progress of running and recent replays",
+    run: late("./letters/replays", "replays"),
+  },
+  {
+    name: "letters cancel",
+    words: ["REPLAY"],
+    help: "let a replay start no further dead letters",
+    run: late("./letters/replays", "cancel"),
   },
   {
     name: "letters set-aside",
@@ -74,14 +88,17 @@ export const letterCommands: readonly Command[] = [
     name: "letters export",
     words: ["FILE"],
     help: 'write the dead letters of --data-dir to a file for "once --replay"',
-    flags: [{ ...pipelineFlag, help: "the pipeline, if there are several" }],
+    flags: letterFlags,
     run: late("./letters/local_commands", "exportLetters"),
   },
   {
     name: "letters discard",
     words: ["[ID…]"],
     help: "delete dead letters for good",
-    flags: [...letterFlags, scope, all],
+    flags: [...letterFlags, scope, all, {
+      name: "yes",
+      help: "confirm a discard without IDs",
+    }],
     run: late("./letters/letters", "discard"),
   },
 ];

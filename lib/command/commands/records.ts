@@ -3,6 +3,7 @@ import { tailRecordsPerSecond } from "../../records/limits.ts";
 import { type Command, late } from "../command.ts";
 import {
   addressFlags,
+  forceReplay,
   fromSource,
   inputFlags,
   jsonFlag,
@@ -10,6 +11,7 @@ import {
   pipelineFlag,
   sourceFlag,
   wait,
+  where,
 } from "./shared_flags.ts";
 
 const replay = {
@@ -53,6 +55,7 @@ export const recordCommands: readonly Command[] = [
       },
       { name: "print", help: "print the pipeline, and copy nothing" },
       replay,
+      forceReplay,
       wait,
     ],
     examples: [
@@ -94,6 +97,7 @@ export const recordCommands: readonly Command[] = [
       pipelineFlag,
       wait,
       replay,
+      forceReplay,
       fromSource,
     ],
     examples: ["once load.yaml", "once load.yaml --data-dir state"],
@@ -133,6 +137,7 @@ export const recordCommands: readonly Command[] = [
           `records a second from each router (default: ${tailRecordsPerSecond})`,
       },
       { name: "limit", value: "N", help: "end after N records" },
+      where,
     ],
     run: late("./records/tail", "tail"),
   },

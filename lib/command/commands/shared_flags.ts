@@ -109,6 +109,17 @@ export const fromSource: Flag = {
   help: "send the source's record through all stages again",
 };
 
+export const forceReplay: Flag = {
+  name: "force",
+  help: "replay even if that may overwrite newer data",
+};
+
+export const where: Flag = {
+  name: "where",
+  value: "CEL",
+  help: "only records that match, such as 'record.json.id == 7'",
+};
+
 export const sourceFlag: Flag = {
   name: "source",
   value: "STAGE",

@@ -102,6 +102,11 @@ export const sourceCommands: readonly Command[] = [
       required: true,
       help:
         "number of the next record, a time such as 2026-01-31T08:00:00Z, or the beginning",
+    }, {
+      name: "only",
+      value: "SINK",
+      repeated: true,
+      help: "send settled records only to these sinks, and new ones to all",
     }, { name: "yes", help: "confirm that records will be delivered again" }],
     run: late("./sources/offsets", "reset"),
   },

@@ -56,8 +56,9 @@ export function checkCall(from: string, to: string, given: CopyOptions): void {
     );
   }
   check("options", given, object);
-  const { replay, waitMs, signal, onProgress, onWarning, ...own } = given;
-  checkOptions({ replay, waitMs, signal, onProgress, onWarning });
+  const { replay, force, waitMs, signal, onProgress, onWarning, ...own } =
+    given;
+  checkOptions({ replay, force, waitMs, signal, onProgress, onWarning });
   const { connections, skipLines, ...rest } = own;
   integerOption("connections", connections, 1, 1, copyConnectionsMax);
   integerOption("skipLines", skipLines, 0, 0, 2 ** 32 - 1);

@@ -6,7 +6,7 @@ import type { CopyResult } from "./copy_result.ts";
 
 /** Options of `copy`. Each means the same as the flag of its name. */
 export interface CopyOptions
-  extends Pick<RunOnceOptions, "replay" | "signal" | "onProgress"> {
+  extends Pick<RunOnceOptions, "replay" | "force" | "signal" | "onProgress"> {
   /** The table of a database, or of a set of tables. @default the name of the file */
   readonly table?: string | undefined;
   /** Copies these tables, sheets, files or arrays, such as `"*"` or `["a", "b"]`. */

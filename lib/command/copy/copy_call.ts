@@ -20,7 +20,7 @@ export function copyCall(
   given: CopyOptions,
 ): Promise<CopyResult> {
   checkCall(from, to, given);
-  const { replay, waitMs, onProgress, onWarning } = given;
+  const { replay, force, waitMs, onProgress, onWarning } = given;
   const thrown = new AbortController();
   const signal = AbortSignal.any([thrown.signal, given.signal ?? []].flat());
   /** The run would take the error of a callback for its own, and could go on. */
@@ -46,6 +46,7 @@ export function copyCall(
         await using job = new AsyncDisposableStack();
         const outcome = await runCall(pipeline, {
           replay,
+          force,
           waitMs,
           signal,
           onProgress: (now) => callBack(() => onProgress?.(now)),

@@ -61,15 +61,20 @@ export function letterStep(
     isCall ? "options" : "flags"
   }, and copy again`;
   if (refused >= read && !given.replay) return again;
+  const force = given.key && !given.force
+    ? `. With ${worded("--key")} they can overwrite newer rows, so add ${
+      isCall ? "force: true" : "--force"
+    }`
+    : "";
   if (!replace && isCall) {
     return `To load them, correct their "payload_text" or the options, and repeat the call with replay: ${
       JSON.stringify(refused_file)
-    }`;
+    }${force}`;
   }
   if (!replace) {
     return `To load them, correct their "payload_text" or the flags, and repeat the command with ${
       flagWords("replay", refused_file).join(" ")
-    }`;
+    }${force}`;
   }
   // In place of `--replace`, it would add the rows to the old ones.
   return given.replace

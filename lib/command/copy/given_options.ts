@@ -35,6 +35,7 @@ export function optionsOf(flags: Flags): CopyOptions {
     read: givenOptions(flags, "read"),
     write: givenOptions(flags, "write"),
     replay: text("replay"),
+    force: isSet("force"),
   };
 }
 

@@ -166,6 +166,15 @@ export const templates: readonly Template[] = [
     }
   },
   {
+    "name": "repair",
+    "title": "Repair a bad deploy",
+    "steps": "conveyor serve payments.yaml --listen-addr 127.0.0.1:50051 &\npay() { curl -fs -d \"{\\\"id\\\":$1,\\\"status\\\":\\\"$2\\\",\\\"cents\\\":$3}\" 127.0.0.1:8080; }\nrows() { conveyor copy shop.db - --table payments 2>&1; }\nuntil pay 1 paid 1200; do sleep 0.2; done\nuntil rows | grep '\"id\":1'; do sleep 0.2; done",
+    "files": {
+      "payments.test.yaml": "cases:\n  - name: stores euros, and alerts only for a failed payment\n    input:\n      - json: { id: 1, status: paid, cents: 1200 }\n      - json: { id: 2, status: failed, cents: 500 }\n    sinks:\n      store:\n        - json: { id: 1, status: paid, euros: 12 }\n        - json: { id: 2, status: failed, euros: 5 }\n      alert:\n        - json: { id: 2, status: failed, euros: 5 }\n",
+      "payments.yaml": "id: payments\nenabled: true\nbuffer: { disk: { keep: 7d } }\nstages:\n  - id: hooks\n    connector: { http: { listen: \"127.0.0.1:8080\" } }\n  - id: convert\n    function: |\n      export default ({ json }) => ({\n        json: { id: json.id, status: json.status, euros: json.cents / 100 },\n      });\n  - id: store\n    connector:\n      sqlite:\n        path: shop.db\n        table: payments\n        create: true\n        key: [id]\n        on_conflict: update\n  - { id: alert, connector: { file: { path: alerts.jsonl } } }\nedges:\n  - hooks -> convert -> store\n  - from_stage: convert\n    to_stage: alert\n    condition: { expression: 'record.json.status == \"failed\"' }\n"
+    }
+  },
+  {
     "name": "again",
     "title": "Read yesterday again",
     "steps": "conveyor serve sales.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get sales >/dev/null 2>&1; do sleep 0.2; done",

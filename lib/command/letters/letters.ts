@@ -4,33 +4,26 @@ import {
   ConveyorError,
   hasCode,
   invalidArgument,
-  messageOf,
   notAccepted,
   quote,
 } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Flags } from "../../cli/flags.ts";
-import { Plan } from "../../plan/plan.ts";
-import { warningsBehind } from "../../plan/replay_checks.ts";
-import type { MessageInit } from "../../../proto/codec.ts";
-import {
-  type DeadLetter,
-  type DeadLetterCount,
-  type DeadLetterFilter,
-  type DeadLetterStats,
-  ReplayStatus,
+import type {
+  DeadLetter,
+  DeadLetterStats,
+  KeepingBuffer,
 } from "../../../proto/messages/dead_letters.ts";
-import type { Timestamp } from "../../../proto/messages/google.ts";
 import { schema } from "../../../proto/schema.ts";
-import { readTimestamp } from "../../../proto/time_text.ts";
+import type { LetterSelection } from "../../../clients/dead_letter_client.ts";
+import { bufferNotes } from "../../../clients/forms/buffer_notes.ts";
 import { letterForm } from "../../../clients/forms/letter_form.ts";
 import { type Form, writeForm } from "../../../clients/forms/write_form.ts";
+import { sumOfStats } from "../../../clients/letter_sums.ts";
 import type { Call } from "../command.ts";
-import { load } from "../load.ts";
-import { flagWords } from "../once/next_steps.ts";
 import { type Column, rowsOf } from "../output.ts";
-import { momentRule } from "../../apply/read_form.ts";
-import { onEachHolder } from "./holders.ts";
+import { type Answered, noLetter, onEachHolder } from "./holders.ts";
+import { selectionOf, selective, untestedWarning } from "./selection.ts";
 
 const countType = schema.lookupType("conveyor.router.DeadLetterCount");
 /** Default of `--limit`. */
@@ -54,50 +47,39 @@ const countColumns: readonly Column[] = [
 
 /** Counts dead letters by pipeline, stage and kind of failure. */
 export async function count(call: Call): Promise<void> {
-  const filter = filterOf(call);
-  const all: DeadLetterStats[] = [];
-  const answered = await onEachHolder(call, async ({ letters, at }) => {
-    all.push(await letters.stats({ ...filter, ...at }));
-  });
-  if (answered === "none") return;
-  const kinds = Map.groupBy(
-    all.flatMap(({ counts }) => counts),
-    (each) => JSON.stringify([each.pipelineId, each.stageId, each.errorCode]),
-  );
-  const forms = Array.from(
-    kinds.values(),
-    (same) => ({ ...same[0]!, count: sumOf(same) }),
-  ).sort((a, b) => Number(b.count - a.count))
-    .map((each) => writeForm(countType, each, true));
-  call.show({ forms, table: () => rowsOf(countColumns, forms) });
-  const expiring = all.flatMap(({ expiring }) => expiring ?? []);
-  if (expiring.length === 0) return;
-  const first = new Date(
-    Math.min(...expiring.map((each) => msOf(each.first)!)),
-  );
+  const stats = await statsOf(call, selectionOf(call));
+  if (stats === undefined) return;
+  showCounts(call, stats);
+  const { expiring } = stats;
+  if (expiring === undefined) return;
+  const first = new Date(msOf(expiring.first)!).toISOString();
   call.note(
-    `Warning: ${
-      sumOf(expiring)
-    } dead letters expire soon, the first at ${first.toISOString()}`,
+    `Warning: ${expiring.count} dead letters expire soon, the first at ${first}`,
   );
 }
 
-function sumOf(some: readonly { readonly count: bigint }[]): bigint {
-  return some.reduce((sum, { count }) => sum + count, 0n);
+/** Undefined if no router has answered. */
+async function statsOf(
+  call: Call,
+  selection: LetterSelection,
+): Promise<DeadLetterStats | undefined> {
+  using warning = untestedWarning(call);
+  const all: DeadLetterStats[] = [];
+  const answered = await onEachHolder(call, async ({ letters, at }) => {
+    all.push(await letters.stats({ ...selection, ...at }, warning.options));
+  });
+  return answered === "none" ? undefined : sumOfStats(all);
+}
+
+function showCounts(call: Call, { counts }: DeadLetterStats): void {
+  const forms = counts.map((each) => writeForm(countType, each, true));
+  call.show({ forms, table: () => rowsOf(countColumns, forms) });
 }
 
 export async function list(call: Call): Promise<void> {
-  const filter = filterOf(call);
   const limit = limitOf(call.flags);
   // One more shows whether there are more.
-  const pageSize = limit + 1;
-  let found: DeadLetter[] = [];
-  const answered = await onEachHolder(call, async ({ letters, at }) => {
-    const own = letters.list({ ...filter, ...at }, { pageSize });
-    for await (const letter of own) found.push(letter);
-    found = found.sort((a, b) => a.deadLetterId < b.deadLetterId ? -1 : 1)
-      .slice(0, pageSize);
-  });
+  const { found, answered } = await oldest(call, selectionOf(call), limit + 1);
   if (answered === "none") return;
   const forms = found.slice(0, limit).map(letterForm);
   call.show({ forms, table: () => rowsOf(letterColumns, forms) });
@@ -106,85 +88,65 @@ export async function list(call: Call): Promise<void> {
   }
 }
 
-export async function get(call: Call): Promise<void> {
-  const id = call.words[0]!;
-  const found: Form[] = [];
+async function oldest(
+  call: Call,
+  selection: LetterSelection,
+  pageSize: number,
+): Promise<{ readonly found: DeadLetter[]; readonly answered: Answered }> {
+  using warning = untestedWarning(call);
+  const options = { ...warning.options, pageSize };
+  let found: DeadLetter[] = [];
   const answered = await onEachHolder(call, async ({ letters, at }) => {
-    if (found.length > 0) return;
+    const own = letters.list({ ...selection, ...at }, options);
+    for await (const letter of own) found.push(letter);
+    found = found.sort((a, b) => a.deadLetterId < b.deadLetterId ? -1 : 1)
+      .slice(0, pageSize);
+  });
+  return { found, answered };
+}
+
+export async function get(call: Call): Promise<void> {
+  const selection = selectionOf(call);
+  const { deadLetterIds: [id] = [], ...filters } = selection;
+  const isFiltered = Object.keys(filters).length > 0;
+  if (id === undefined && !isFiltered) {
+    throw notAccepted("letters get", "it needs an ID, or a filter");
+  }
+  const letter = isFiltered
+    ? await onlyMatch(call, selection)
+    : await withId(call, id!);
+  if (letter === undefined) return;
+  const form: Form = letterForm(letter);
+  call.show({ forms: form, table: () => rowsOf(letterColumns, [form]) });
+}
+
+/** Undefined if a router that has failed may have it. */
+async function withId(call: Call, id: string): Promise<DeadLetter | undefined> {
+  let found: DeadLetter | undefined;
+  const answered = await onEachHolder(call, async ({ letters, at }) => {
     try {
-      found.push(letterForm(await letters.get(id, at)));
+      found ??= await letters.get(id, at);
     } catch (error) {
       if (!hasCode(error, Code.NotFound)) throw error;
     }
   });
-  if (found.length > 0) {
-    call.show({ forms: found[0]!, table: () => rowsOf(letterColumns, found) });
-  } else if (answered === "all") throw noLetter(id);
+  if (found === undefined && answered === "all") throw noLetter(id);
+  return found;
 }
 
-/** Prints the result of each dead letter. Fails unless all are settled. */
-export async function replay(call: Call): Promise<void> {
-  const filter = selective("replay", call);
-  if (call.flags.text("data-dir") !== undefined) {
-    const { replayLocally } = await load("./letters/local_commands");
-    return await replayLocally(call, () => replayEach(call, filter));
-  }
-  const flag = ["file", "wait"].find((name) => call.flags.text(name));
-  if (flag) throw notAccepted(`--${flag}`, "it needs --data-dir");
-  await replayEach(call, filter);
-}
-
-async function replayEach(
+/** Undefined if a router that has failed may have it. */
+async function onlyMatch(
   call: Call,
-  filter: MessageInit<DeadLetterFilter>,
-): Promise<void> {
-  const fromSource = call.flags.isSet("from-source");
-  const missing = new Set(filter.deadLetterIds);
-  const warned = new Set<string>();
-  let settled = 0;
-  let others = 0;
-  const answered = await onEachHolder(call, async ({ letters, at }) => {
-    // A replay needs neither a leader nor the right to read pipelines, so it goes on without them.
-    const warnings = await letters.stats({ ...filter, ...at })
-      .then(({ counts }) => replayWarnings(call.session, counts, fromSource))
-      .catch((error) => [
-        `Warning: cannot tell whether the replay overwrites newer data: ${
-          messageOf(error)
-        }`,
-      ]);
-    for (const warning of new Set(warnings).difference(warned)) {
-      warned.add(warning);
-      call.note(warning);
-    }
-    for await (
-      const result of letters.replay({ ...filter, ...at }, { fromSource })
-    ) {
-      const { deadLetterId: id, status, errorCode, errorMessage } = result;
-      // Another router may have it.
-      if (status === ReplayStatus.NotFound) continue;
-      missing.delete(id);
-      if (status === ReplayStatus.Settled) settled++;
-      else others++;
-      const word = (ReplayStatus[status] ?? `${status}`).toLowerCase();
-      const why = errorCode === "" ? "" : `: ${errorCode}: ${errorMessage}`;
-      call.say(`dead letter "${id}" ${word}${why}`);
-    }
-  });
-  if (answered === "none") return;
-  if (answered === "all") {
-    for (const id of missing) call.fail(noLetter(id));
+  selection: LetterSelection,
+): Promise<DeadLetter | undefined> {
+  const { found, answered } = await oldest(call, selection, 2);
+  if (found.length > 1) {
+    const rule =
+      'several dead letters match; "letters list -o yaml" prints all';
+    throw notAccepted("letters get", rule);
   }
-  call.say(`${settled} settled, ${others} kept`);
-  if (others > 0) {
-    const place = flagWords("data-dir", call.flags.text("data-dir"));
-    const command = ["letters list", ...place].join(" ");
-    call.fail(
-      new ConveyorError(
-        Code.Aborted,
-        `${others} dead letters are not settled; "${command}" shows why`,
-      ),
-    );
-  }
+  if (found.length === 1 || answered !== "all") return found[0];
+  throw new ConveyorError(Code.NotFound, "No dead letter matches");
 }
 
 export async function setAside(
@@ -205,79 +167,51 @@ export async function setAside(
 
 /** Deletes dead letters for good. */
 export async function discard(call: Call): Promise<void> {
-  const filter = selective("discard", call);
+  const selection = selective("discard", call);
+  const yes = call.flags.isSet("yes");
+  if (!yes && !selection.deadLetterIds) return await refuse(call, selection);
+  using warning = untestedWarning(call);
+  const buffers: KeepingBuffer[] = [];
+  const onBuffer = (buffer: KeepingBuffer) => buffers.push(buffer);
   let discarded = 0n;
+  let inUse = 0n;
   const answered = await onEachHolder(call, async ({ letters, at }) => {
-    discarded += await letters.discard({ ...filter, ...at });
+    const own = { ...selection, ...at };
+    discarded += await letters.discard(own, {
+      ...warning.options,
+      yes,
+      onBuffer,
+    });
+    // Only a router with dead letters in use is searched again.
+    if ((await letters.stats(at)).inUse === 0n) return;
+    inUse += (await letters.stats(own)).inUse;
   });
   if (answered === "none") return;
   call.say(`${discarded} dead letters discarded`);
-}
-
-function filterOf({ words, flags }: Call): MessageInit<DeadLetterFilter> {
-  return {
-    deadLetterIds: words.filter((id) => id !== undefined),
-    pipelineId: flags.text("pipeline"),
-    stageId: flags.text("stage"),
-    errorCode: flags.text("error-code"),
-    failedFrom: timeOf(flags, "failed-from"),
-    failedBefore: timeOf(flags, "failed-before"),
-  };
-}
-
-/** Requires a selection, as the router does: a forgotten one must not mean all. */
-function selective(what: string, call: Call): MessageInit<DeadLetterFilter> {
-  const filter = filterOf(call);
-  const { deadLetterIds, ...parts } = filter;
-  const some = (deadLetterIds ?? []).length > 0 ||
-    Object.values(parts).some((part) => part !== undefined);
-  const all = call.flags.isSet("all");
-  if (all !== some) {
-    // `failedFrom` from the beginning of time: a selection that matches all.
-    return all ? { ...filter, failedFrom: { seconds: 0n, nanos: 0 } } : filter;
-  }
+  for (const line of bufferNotes(buffers)) call.say(line);
+  if (inUse === 0n) return;
   throw new ConveyorError(
-    Code.InvalidArgument,
-    all
-      ? 'Cannot accept "--all": it cannot be combined with other selections'
-      : `Cannot ${what} dead letters: select them by ID, --pipeline, --stage or other ` +
-        "flags, or use --all",
+    Code.Aborted,
+    `${inUse} dead letters are kept, because a replay has them. Discard them when "letters replays" shows its end`,
   );
 }
 
-function timeOf(flags: Flags, name: string): Timestamp | undefined {
-  const text = flags.text(name);
-  const time = text === undefined ? undefined : readTimestamp(text);
-  if (time !== undefined || text === undefined) return time;
-  throw invalidArgument(`--${name}`, momentRule, text);
+/** Shows what a discard by a filter would delete. */
+async function refuse(call: Call, selection: LetterSelection): Promise<void> {
+  const stats = await statsOf(call, selection);
+  if (stats === undefined) return;
+  showCounts(call, stats);
+  const description =
+    `it would delete ${stats.count} dead letters for good; confirm with --yes`;
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot discard by a filter: ${description}`,
+    { details: [{ field: "--yes", description }] },
+  );
 }
 
 function limitOf(flags: Flags): number {
   const text = flags.text("limit") ?? `${limitDefault}`;
   if (/^[1-9]\d{0,6}$/.test(text)) return Number(text);
   throw invalidArgument("--limit", "must be from 1 to 9999999", text);
-}
-
-function noLetter(id: string): ConveyorError {
-  return new ConveyorError(Code.NotFound, `There is no dead letter "${id}"`);
-}
-
-/** Warns of each sink that the counted letters reach, and in which they can overwrite newer data. */
-async function replayWarnings(
-  session: Call["session"],
-  counts: readonly DeadLetterCount[],
-  fromSource: boolean,
-): Promise<string[]> {
-  const warnings: string[] = [];
-  if (counts.length === 0) return warnings;
-  await using admin = await session.admin();
-  for (const [id, letters] of Map.groupBy(counts, (each) => each.pipelineId)) {
-    const config = (await admin.getPipeline(id))?.config;
-    if (!config) continue;
-    const starts = fromSource
-      ? config.stages.map(({ id }) => id)
-      : letters.map(({ stageId }) => stageId);
-    warnings.push(...warningsBehind(new Plan(config), starts));
-  }
-  return warnings;
 }

@@ -9,6 +9,7 @@ import { findingsOf } from "../once/run_findings.ts";
 import { skippedRecords, skippedText } from "../once/skipped_records.ts";
 import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
 import { LocalLetters } from "./local_letters.ts";
+import { selectionOf, untestedWarning } from "./selection.ts";
 import { shownId } from "../../plan/shown_ids.ts";
 
 /** Runs `replay` as `once` runs a pipeline: it ends if a server stays away, and the sinks finish their work. */
@@ -57,7 +58,13 @@ export async function exportLetters(call: Call): Promise<void> {
   const plans = hostedPlans(records.state.pipelines.list())
     .map((plan) => ({ plan, id: shownId(plan.config) }));
   const { plan, id: pipelineId } = chosen(flags, "pipeline", plans);
-  await new LocalLetters(records, plan).save(path);
-  const { count } = await records.letters.stats({ pipelineId });
-  say(`${count} dead letters written to ${path}`);
+  using warning = untestedWarning(call);
+  const selection = { ...selectionOf({ flags, words: [] }), pipelineId };
+  await using letters = await session.letters();
+  const ids = new Set<string>();
+  for await (const letter of letters.list(selection, warning.options)) {
+    ids.add(letter.deadLetterId);
+  }
+  await new LocalLetters(records, plan).save({ path: path!, ids });
+  say(`${ids.size} dead letters written to ${path}`);
 }

@@ -2,6 +2,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { Plan } from "../../plan/plan.ts";
+import { letterHarms, unconfirmedReplay } from "../../plan/replay_harms.ts";
 import { type Makers, makersOf } from "../../plan/replay_start.ts";
 import { letterOf } from "../../records/dead_letters/dead_letter_handler.ts";
 import type { KeptLetter } from "../../records/dead_letters/letter.ts";
@@ -24,6 +25,18 @@ import { typesOf } from "./source_types.ts";
 /** Only a replay needs it. */
 const menderModule = new URL("./letter_mender.ts", import.meta.url);
 type Mender = typeof import("./letter_mender.ts");
+
+interface Export {
+  readonly path: string;
+  readonly ids: ReadonlySet<string>;
+}
+
+interface LoadOptions {
+  readonly byId: boolean;
+  readonly fromSource: boolean;
+  /** Without it, a file whose replay may overwrite newer data is refused. */
+  readonly force: boolean;
+}
 
 interface LoadedFile {
   readonly loaded: number;
@@ -52,9 +65,9 @@ export class LocalLetters {
     return this.#records.letters.list({ pipelineId: this.#id });
   }
 
-  /** Writes all into a new file, and returns its path. With `path` they stay, and the lines have their ids. */
-  save(path?: string): Promise<string> {
-    return saveLetters(this.#id, this.#filed(path !== undefined), path);
+  /** Writes all into a new file, and returns its path. Those of an export stay, so their lines have their ids. */
+  save(exported?: Export): Promise<string> {
+    return saveLetters(this.#id, this.#filed(exported?.ids), exported?.path);
   }
 
   /**
@@ -63,7 +76,7 @@ export class LocalLetters {
    */
   async load(
     path: string,
-    byId: boolean,
+    { byId, fromSource, force }: LoadOptions,
   ): Promise<LoadedFile> {
     const mender = await this.#newMender();
     const { letters, state } = this.#records,
@@ -75,10 +88,13 @@ export class LocalLetters {
       while (some.length > 0) some.splice(0, await letters.put(some, bounds));
     };
     // A wrong line refuses the file before anything is stored.
+    const harmOf = letterHarms(this.#plan, fromSource);
     let sampled = 0, filed = unknownType;
     for await (const { letter, type } of lettersIn(path, this.#id)) {
       if (type) filed = joined(filed, type);
       const failed = letterOf({ ...letter, deadLetterId: "" });
+      const harm = !force && harmOf(failed);
+      if (harm) throw unconfirmedReplay(harm);
       if (sampled++ < lettersSampled) mender.sample(failed);
     }
     await this.#announce(mender, filed);
@@ -133,11 +149,12 @@ export class LocalLetters {
     return typesOf(this.#records, this.#plan).announce(type);
   }
 
-  async *#filed(hasIds: boolean): AsyncGenerator<FiledLetter> {
+  async *#filed(ids?: ReadonlySet<string>): AsyncGenerator<FiledLetter> {
     const { atSource } = await typesOf(this.#records, this.#plan).load();
     let type = atSource.kind === "null" ? undefined : atSource;
     for await (const kept of this.list()) {
-      const letter = wholeLetter(hasIds ? kept : { ...kept, id: "" });
+      if (ids?.has(kept.id) === false) continue;
+      const letter = wholeLetter(ids ? kept : { ...kept, id: "" });
       yield { letter, makers: this.#makersOf(kept), type };
       type = undefined;
     }

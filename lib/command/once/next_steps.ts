@@ -6,6 +6,7 @@ import type { Plan } from "../../plan/plan.ts";
 import { routerCommand } from "../../base/released_texts.ts";
 import { shellWord } from "../../base/option_words.ts";
 import { shownId } from "../../plan/shown_ids.ts";
+import { configPieces } from "../../records/pipeline/config_references.ts";
 
 export interface Run {
   readonly plan: Plan;
@@ -14,14 +15,20 @@ export interface Run {
   readonly flags: Pick<Flags, "text">;
 }
 
-/**
- * `file` has the dead letters. With a data directory it is the name for an export. `mayStartLate` is true if
- * a replay would keep the output of a stage that was corrected.
- */
+/** What a replay of the dead letters of a run would do. */
+export interface ReplayFacts {
+  /** True if it would keep the output of a stage that was corrected. */
+  readonly mayStartLate: boolean;
+  /** True if it may overwrite newer data, so that it needs `--force`. */
+  readonly overwrites: boolean;
+  readonly overwritesFromSource: boolean;
+}
+
+/** `file` has the dead letters. With a data directory it is the name for an export. */
 export function letterSteps(
   { plan, path, flags }: Run,
   file: string,
-  mayStartLate: boolean,
+  { mayStartLate, overwrites, overwritesFromSource }: ReplayFacts,
 ): readonly string[] {
   const given = (name: string) => flagWords(name, flags.text(name));
   const once = [
@@ -38,16 +45,17 @@ export function letterSteps(
     : once;
   return [
     hasDirectory && step("list them", "letters list", ...place),
-    step("replay them", ...replay),
-    mayStartLate && step(
+    replayStep("replay them", replay, overwrites),
+    mayStartLate && replayStep(
       "send them through a corrected earlier stage, and to all sinks again",
-      ...[...replay, "--from-source"],
+      [...replay, "--from-source"],
+      overwritesFromSource,
     ),
     ...hasDirectory
       ? [
         step("correct them in a file", "letters export", file, ...place),
-        step("replay that file", ...once),
-        step("discard them", "letters discard", ...place),
+        replayStep("replay that file", once, overwrites),
+        step("discard them", "letters discard", ...place, "--yes"),
       ]
       : [],
   ].filter((line) => line !== false);
@@ -77,6 +85,7 @@ export function surroundings({ config }: Plan, folder: string): string {
   const texts = config.stages.flatMap((stage) => [
     stage.connector?.options,
     ...Object.values(stage.function?.secrets ?? {}),
+    ...Object.values(configPieces(stage) ?? stage.config).flat(),
   ]);
   const names = new Set(
     referencesOf(
@@ -88,6 +97,16 @@ export function surroundings({ config }: Plan, folder: string): string {
   return `Run these commands in the folder ${shellWord(folder)}${
     names.size > 0 ? `, with the variables ${[...names].join(", ")}` : ""
   }`;
+}
+
+function replayStep(
+  goal: string,
+  words: readonly string[],
+  overwrites: boolean,
+): string {
+  return overwrites
+    ? step(`${goal}, even over newer data`, ...words, "--force")
+    : step(goal, ...words);
 }
 
 function step(goal: string, ...words: readonly string[]): string {

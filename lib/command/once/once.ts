@@ -8,10 +8,7 @@ import { load } from "../load.ts";
 const usualWorkers = 2;
 
 export async function once(call: Call): Promise<void> {
-  const { flags } = call;
-  if (flags.isSet("from-source") && flags.text("replay") === undefined) {
-    throw notAccepted("--from-source", "it needs --replay");
-  }
+  requireReplay(call);
   const workers = localWorkers();
   try {
     workers.startSpares(usualWorkers);
@@ -29,6 +26,7 @@ export async function once(call: Call): Promise<void> {
 }
 
 export async function copy(call: Call): Promise<void> {
+  requireReplay(call);
   const workers = localWorkers();
   try {
     if (!call.flags.isSet("print")) workers.startSpares(usualWorkers);
@@ -36,5 +34,12 @@ export async function copy(call: Call): Promise<void> {
     await copyCommand(call, workers);
   } finally {
     workers.close();
+  }
+}
+
+function requireReplay({ flags }: Call): void {
+  const flag = ["from-source", "force"].find((name) => flags.isSet(name));
+  if (flag && flags.text("replay") === undefined) {
+    throw notAccepted(`--${flag}`, "it needs --replay");
   }
 }

@@ -38,6 +38,7 @@ export async function onceCommand(
     dataDir: flags.text("data-dir"),
     replay,
     fromSource,
+    force: flags.isSet("force"),
     ...wait,
     workers,
     borrowed,

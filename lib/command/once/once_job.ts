@@ -35,7 +35,7 @@ const replayModule = new URL("./once_replay.ts", import.meta.url);
 type Replay = typeof import("./once_replay.ts");
 
 export interface Job
-  extends OnceOptions, Pick<RunOnceOptions, "replay" | "fromSource"> {
+  extends OnceOptions, Pick<RunOnceOptions, "replay" | "fromSource" | "force"> {
   readonly workers: ConnectorWorkers;
   readonly own?: OwnStages;
   readonly variables?: Variables | undefined;
@@ -72,7 +72,8 @@ export async function runJob(
 ): Promise<Outcome> {
   const startMs = systemClock.monotonicMs();
   const { dataDir: givenDir, replay: replayed, borrowed = [] } = options;
-  const { waitMs, workers, storing, fromSource = false } = options;
+  const { waitMs, workers, storing, fromSource = false, force = false } =
+    options;
   const { plan: written, refusal } = pipeline;
   const { sources = [], instances } = options.own ?? {};
   requireEnd(pipeline, [
@@ -149,7 +150,11 @@ export async function runJob(
   const sinceMs = systemClock.nowMs();
   const file = replayed === undefined
     ? undefined
-    : await letters.load(replayed, dataDir !== undefined);
+    : await letters.load(replayed, {
+      byId: dataDir !== undefined,
+      fromSource,
+      force,
+    });
   if (file) router.records.menders.set(plan.config.id, file.mend);
   if (file?.skipped) {
     warnings.add(

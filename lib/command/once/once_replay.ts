@@ -20,7 +20,8 @@ export async function replay(
   records.flow.endLingering();
   const results = new DeadLetterClient(transport).replay(
     { pipelineId, failedFrom: timestampOf(sinceMs) },
-    { fromSource },
+    // The file has been checked before it was loaded.
+    { fromSource, force: true },
   );
   for await (const { status, errorMessage } of results) {
     if (status === ReplayStatus.Refused) warnings.add(errorMessage);

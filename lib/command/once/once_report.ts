@@ -32,7 +32,7 @@ export function reportRun(
   { columns, letterStep }: Extras,
 ): void {
   const { flags, words: [path], note, show, fail } = call;
-  const { plan, result, reasons, mayStartLate, readsAll, failure } = outcome;
+  const { plan, result, reasons, replayFacts, readsAll, failure } = outcome;
   const { gaps, refused, refused_file: file, replace: tables = [] } = result;
   const replaces = tables.length > 0;
   const hasDirectory = outcome.dataDir !== undefined;
@@ -70,7 +70,7 @@ export function reportRun(
         ...letterSteps(
           run,
           file ?? letterFileName(plan.config.id),
-          mayStartLate,
+          replayFacts,
         ),
         ...reasons.hasUnreadableFile ? [unreadableNote] : [],
       ],

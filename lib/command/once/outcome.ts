@@ -3,6 +3,8 @@ import { asConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { optionStyle } from "../../base/option_words.ts";
 import type { TableRows } from "../../connector/snapshot.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { letterHarms } from "../../plan/replay_harms.ts";
+import type { ReplayFacts } from "./next_steps.ts";
 import { hasOneWay } from "../../plan/replay_start.ts";
 import type { StageReport } from "../../records/flow/front/flow_report.ts";
 import { type OnceCounts, writtenBy } from "../../once/once_run.ts";
@@ -52,8 +54,7 @@ export interface Outcome extends
   > {
   readonly result: OnceResult;
   readonly reasons: LetterReasons;
-  /** True if a replay would keep the output of a stage that was corrected. */
-  readonly mayStartLate: boolean;
+  readonly replayFacts: ReplayFacts;
 }
 
 export async function outcomeOf(run: EndedRun): Promise<Outcome> {
@@ -78,7 +79,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
       written -= writtenBy(run.stages.get(each.stage));
     }
   }
-  const { reasons, mayStartLate } = await surveyOf(run);
+  const { reasons, replayFacts } = await surveyOf(run);
   const isSaved = reasons.count > 0 && dataDir === undefined;
   const problems = [...warnings.all].map(([message, it]) => ({
     message,
@@ -112,21 +113,29 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     ...isSaved && { refused_file: await run.letters.save() },
     ...failure !== undefined && { error: messageOf(failure) },
   };
-  return { ...run, failure, result, reasons, mayStartLate };
+  return { ...run, failure, result, reasons, replayFacts };
 }
 
 async function surveyOf({ plan, letters }: EndedRun) {
   const reasons = new LetterReasons(), ids = Ids.showing(plan.config);
-  let mayStartLate = false;
+  const facts = {
+    mayStartLate: false,
+    overwrites: false,
+    overwritesFromSource: false,
+  };
+  const harmAtStage = letterHarms(plan, false);
+  const harmFromSource = letterHarms(plan, true);
   for await (const letter of letters.list()) {
     reasons.add({
       ...letter,
       stageId: ids.stage(letter.stageId),
       record: recordCodec.decode(letter.record),
     });
-    mayStartLate ||= !!letter.sourceRecord && !hasOneWay(plan, letter);
+    facts.mayStartLate ||= !!letter.sourceRecord && !hasOneWay(plan, letter);
+    facts.overwrites ||= !!harmAtStage(letter);
+    facts.overwritesFromSource ||= !!harmFromSource(letter);
   }
-  return { reasons, mayStartLate };
+  return { reasons, replayFacts: facts };
 }
 
 export function tableText(

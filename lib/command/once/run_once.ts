@@ -56,6 +56,8 @@ export interface RunOnceOptions {
   readonly replay?: string | undefined;
   /** With `replay`, sends the source's record through all stages again. @default false */
   readonly fromSource?: boolean | undefined;
+  /** With `replay`, confirms that the records may overwrite newer data at a sink. @default false */
+  readonly force?: boolean | undefined;
   /** Stops the reading. The records in flight get some time to arrive. */
   readonly signal?: AbortSignal | undefined;
   /** Called several times a second, and at the end. */
@@ -183,6 +185,7 @@ const runOnceNames = optionNames<RunOnceOptions>({
   dataDir: true,
   replay: true,
   fromSource: true,
+  force: true,
   waitMs: true,
   signal: true,
   onProgress: true,
@@ -196,6 +199,7 @@ export function checkOptions(options: RunOnceOptions): void {
     dataDir,
     replay,
     fromSource,
+    force,
     waitMs = 0,
     signal,
     onProgress,
@@ -204,6 +208,7 @@ export function checkOptions(options: RunOnceOptions): void {
   if (dataDir !== undefined) requiredString("dataDir", dataDir);
   if (replay !== undefined) requiredString("replay", replay);
   else if (fromSource) throw notAccepted("fromSource", 'it needs "replay"');
+  else if (force) throw notAccepted("force", 'it needs "replay"');
   if (onProgress !== undefined) requiredFunction("onProgress", onProgress);
   if (onWarning !== undefined) requiredFunction("onWarning", onWarning);
   if (typeof waitMs !== "number" || !(waitMs >= 0)) {

@@ -17,7 +17,7 @@ import { dryRun } from "./dry_run.ts";
 import { noteMissingServices } from "./missing_services.ts";
 import { lineDiff } from "./line_diff.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
-import { noteEffects } from "./preview.ts";
+import { noteEffects, noteKeyRefusals } from "./preview.ts";
 import { applyAll } from "./apply_all.ts";
 
 /** If any pipeline of any file is invalid, none is applied. */
@@ -40,16 +40,20 @@ export async function apply(call: Call): Promise<void> {
   const pipelines = await pipelinesIn(paths, call.read);
   if (isDry) await dryRun(call, pipelines);
   const configs = pipelines.map(({ config }) => config);
-  if (isDry && !isDiff && (isPrune || call.session.namesRouter)) {
-    await noteEffects(call, configs.map((config) => ({ config })));
+  if (isDry && !isDiff) {
+    const hasRouter = (isPrune || call.session.namesRouter) &&
+      await noteEffects(call, configs.map((config) => ({ config })));
+    if (!hasRouter && !isPrune) return noteKeyRefusals(call, pipelines);
   }
-  if (isDry && !isDiff && !isPrune) return;
 
   await using admin = await call.session.admin();
   if (isDiff) await showDiff(call, admin, pipelines);
   const pruned = isPrune ? await listPruned(call, admin, configs) : [];
   await noteEffects(call, pruned.map((pipelineId) => ({ pipelineId })));
-  if (isDry || isDiff) return;
+  if (isDry || isDiff) {
+    const stored = await admin.listPipelines(true);
+    return noteKeyRefusals(call, pipelines, stored, pruned);
+  }
   // A pruned pipeline may only have a new id, which the operator must hear before the question.
   if (pruned.length > 0 && !flags.isSet("yes")) {
     await noteEffects(call, configs.map((config) => ({ config })));

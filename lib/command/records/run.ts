@@ -36,7 +36,7 @@ export async function run(call: Call): Promise<void> {
   const { PipelineTrial } = await import(
     "../../function/pipeline_trial.ts"
   );
-  const { functionSecrets } = await import(
+  const { configValues, functionSecrets } = await import(
     "../../hosting/stages/secrets.ts"
   );
   const { Grants } = await import("../../hosting/stages/grants.ts");
@@ -46,6 +46,7 @@ export async function run(call: Call): Promise<void> {
   const grants = new Grants(true);
   await using trial = await PipelineTrial.start(pipeline, {
     readSecrets: (written) => functionSecrets(written, grants),
+    readConfig: (written) => configValues(written, grants),
     addresses: new AddressDirectory({ grants }),
   });
   if (config.stages.some(({ connector }) => connector)) {

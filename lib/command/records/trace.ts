@@ -57,7 +57,8 @@ export async function trace(
     `Cannot find record ${sequenceNumber} in partition ${partition} of source ${
       quote(sourceId)
     }: ` +
-      'it is neither in flight nor settled. "conveyor offsets" shows the partitions of a source',
+      "no router or sidecar knows this sequence number. Either no record had it, or the record has settled and is forgotten, as after a restart. " +
+      '"conveyor offsets" shows the partitions of a source, and "conveyor letters list --search TEXT" finds a dead letter by its content',
   );
 }
 

@@ -4,7 +4,7 @@ import {
   referencesIn,
 } from "../../connector/references/secret_references.ts";
 import { parseAddress } from "../../net/address.ts";
-import { addressStages } from "../../plan/address_checks.ts";
+import { addressStages, serviceStages } from "../../plan/address_checks.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { grantForms, type Grants } from "../../hosting/stages/grants.ts";
@@ -21,9 +21,9 @@ export function grantAdvice(
     ...plans.flatMap(hostedStages).map((stage) =>
       stage.kind === "connector"
         ? stage.options
-        : JSON.stringify(stage.secrets ?? {})
+        : JSON.stringify([stage.secrets, stage.config])
     ),
-    JSON.stringify(addresses),
+    JSON.stringify(plans.flatMap(serviceStages)),
   ].flatMap(referencesIn);
   const targets = addresses.filter(({ url }) => !hasReference(url)).map((
     { url },

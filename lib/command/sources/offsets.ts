@@ -2,7 +2,10 @@
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import type { Flags } from "../../cli/flags.ts";
 import { readTimestamp, writeTimestamp } from "../../../proto/time_text.ts";
-import type { RefusedRange } from "../../../clients/checkpoint_client.ts";
+import type {
+  RefusedRange,
+  ResetOptions,
+} from "../../../clients/checkpoint_client.ts";
 import type { Call } from "../command.ts";
 import { type Column, rowsOf } from "../output.ts";
 
@@ -55,39 +58,40 @@ export async function reset(call: Call): Promise<void> {
   else await resetToNumber(call, to === "earliest" ? 0n : sequenceOf(to));
 }
 
-async function resetToTime(
-  { session, say, note, words, flags }: Call,
-  time: string,
-): Promise<void> {
-  const sourceId = words[0]!;
-  const partition = partitionOf(flags);
+async function resetToTime(call: Call, time: string): Promise<void> {
+  const { session, say, note, words, flags } = call;
+  const sourceId = words[0]!, options = resetOptions(flags);
+  const rest = options.only
+    ? ` to ${options.only.join(", ")}`
+    : ", and unread earlier ones will be skipped, except in a buffer";
   requireYes(
     flags,
-    `records of "${sourceId}" from ${time} on will be delivered again, and unread earlier ones will be skipped`,
+    `records of "${sourceId}" from ${time} on will be delivered again${rest}`,
   );
   await using checkpoints = await session.checkpoints();
-  const { cursors, warnings } = await checkpoints.resetToTime(sourceId, time, {
-    ...partition !== undefined && { partition },
-  });
+  const { cursors, warnings } = await checkpoints
+    .resetToTime(sourceId, time, options);
   for (const [each, place] of cursors) {
     say(`partition ${each} of ${sourceId} resumes ${place}`);
   }
+  sayOnly(call, options);
   for (const warning of warnings) note(`Warning: ${warning}`);
 }
 
-async function resetToNumber(
-  { session, say, words, flags }: Call,
-  next: bigint,
-): Promise<void> {
-  const sourceId = words[0]!;
-  const partition = partitionOf(flags);
+async function resetToNumber(call: Call, next: bigint): Promise<void> {
+  const { session, say, note, words, flags } = call;
+  const sourceId = words[0]!, options = resetOptions(flags);
+  if (options.only && next > 0n) {
+    const rule = 'must be "earliest" or a time, because --only is set';
+    throw invalidArgument("--to", rule, `${next}`);
+  }
+  const sinks = options.only ? ` to ${options.only.join(", ")}` : "";
   requireYes(
     flags,
-    `delivered records of "${sourceId}" will be delivered again`,
+    `delivered records of "${sourceId}" will be delivered again${sinks}`,
   );
   await using checkpoints = await session.checkpoints();
-  const options = { ...partition !== undefined && { partition } };
-  const { partitions, since } = next === 0n
+  const { partitions, since, warnings = [] } = next === 0n
     ? await checkpoints.resetToStart(sourceId, options)
     : { partitions: await checkpoints.resetOffset(sourceId, next, options) };
   const start = since ? `${since}, the time in "since"` : "its beginning";
@@ -95,6 +99,21 @@ async function resetToNumber(
   for (const each of partitions) {
     say(`partition ${each} of ${sourceId} resumes at ${place}`);
   }
+  sayOnly(call, options);
+  for (const warning of warnings) note(`Warning: ${warning}`);
+}
+
+function resetOptions(flags: Flags): ResetOptions {
+  const partition = partitionOf(flags), only = flags.texts("only");
+  return {
+    ...partition !== undefined && { partition },
+    ...only.length > 0 && { only },
+  };
+}
+
+function sayOnly({ say }: Call, { only }: ResetOptions): void {
+  if (!only) return;
+  say(`settled records go to ${only.join(", ")}, and new ones to all sinks`);
 }
 
 function requireYes(flags: Flags, effect: string): void {

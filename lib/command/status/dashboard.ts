@@ -26,7 +26,7 @@ function openInBrowser(url: string): void {
     ? ["rundll32", "url.dll,FileProtocolHandler"]
     : [thisSystem === "macos" ? "open" : "xdg-open"];
   // These programs also open files and start programs.
-  if (!url.startsWith("http://")) return;
+  if (!/^https?:\/\//.test(url)) return;
   if (!processPermits.query({ name: "run", command: command! })) return;
   spawn(command!, [...words, url], { stdio: "ignore", detached: true })
     .on("error", () => {})

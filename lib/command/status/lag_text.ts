@@ -1,5 +1,7 @@
-/** Writes the lag of a source and the age of a record for the table of `status`. */
+/** Writes the lag of a source, the age of a record and the fill of a buffer for `status`. */
 import type { Form } from "../../../clients/forms/write_form.ts";
+import { writeTimestamp } from "../../../proto/time_text.ts";
+import type { PipelineDescription } from "../../apply/admin_client.ts";
 import { fieldAt } from "../output.ts";
 
 const sizes = ["KiB", "MiB", "GiB", "TiB"];
@@ -19,6 +21,24 @@ export function oldestText(form: Form): string {
     .map((path) => Number(fieldAt(form, path) ?? 0));
   if (ms! + lagMs! + waiting! === 0) return "";
   return ageText(Math.max(ms!, lagMs!));
+}
+
+/** A line about the buffer of a pipeline, if that has figures. */
+export function bufferTexts({ config, status }: PipelineDescription): string[] {
+  const fill = Object.values(status.lags).find((lag) => lag.buffer)?.buffer;
+  if (!fill) return [];
+  const [held, capacity, waiting] = [
+    fill.bytes,
+    fill.capacityBytes,
+    fill.waitingBytes,
+  ]
+    .map((bytes) => sizeText(Number(bytes)));
+  const contents = fill.oldestAt
+    ? `${held} of ${capacity}, of which ${waiting} wait. It reaches back to ${
+      writeTimestamp(fill.oldestAt)
+    }`
+    : `nothing, and has room for ${capacity}`;
+  return [`The buffer of ${config.id} holds ${contents}`];
 }
 
 export function ageText(ms: number): string {

@@ -21,7 +21,7 @@ import { noteAlert, noteUnasked, onEachRouter } from "../each_router.ts";
 import { mirrorText } from "../mirrors/mirrors.ts";
 import { type Column, fieldAt, rowsOf } from "../output.ts";
 import { existing } from "../pipelines/pipelines.ts";
-import { lagText, oldestText } from "./lag_text.ts";
+import { bufferTexts, lagText, oldestText } from "./lag_text.ts";
 import { limitLines } from "./limit_lines.ts";
 import { scheduleField, scheduleLines } from "./schedule_lines.ts";
 import { StatusProblems } from "./problems.ts";
@@ -137,7 +137,9 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
       for (const each of now.found.values()) {
         configs.set(each.config.id, each.config);
         for (const text of each.status.lagWarnings) warnings.add(text);
-        for (const text of placeTexts(each)) placeLines.add(text);
+        for (const text of [...bufferTexts(each), ...placeTexts(each)]) {
+          placeLines.add(text);
+        }
         for (const [stageId, mirror] of Object.entries(each.status.mirrors)) {
           const name = `${each.config.id}/${stageId}`;
           mirrors.set(name, mirrorText(name, mirror, id !== undefined));

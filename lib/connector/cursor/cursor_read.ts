@@ -28,6 +28,7 @@ import {
   cursorSavesPerSecond,
   cursorSaveWaitMs,
 } from "./limits.ts";
+import type { Rewind } from "./rewind.ts";
 
 export interface CursorReadParts {
   readonly source: Pick<CursorSource, "stored">;
@@ -93,13 +94,16 @@ export class CursorRead {
     if (earlier && earlier.#isUnsaved) await earlier.#save();
     const latest = await store.load(sourceId, partition);
     const epoch = await store.epoch(sourceId, partition);
-    const cursor = latest?.epoch === epoch ? latest.cursor : undefined;
+    const { cursor, rewind }: Partial<SavedCursor> = latest?.epoch === epoch
+      ? latest
+      : {};
     const knowsAllReads = parts.isAlone === true &&
       (earlier ? earlier.#knowsAllReads : latest === undefined);
     const reserved = latest && !knowsAllReads
       ? numberAfter(latest.reserved, systemClock.nowMs())
       : latest?.reserved ?? firstNumber;
-    const read = new CursorRead(parts, { cursor, reserved, epoch }, latest);
+    const saved = { cursor, reserved, epoch, ...rewind && { rewind } };
+    const read = new CursorRead(parts, saved, latest);
     read.#knowsAllReads = knowsAllReads;
     return read;
   }
@@ -112,6 +116,10 @@ export class CursorRead {
   /** The cursor that the cluster has, as far as this read knows. */
   get stored(): string | undefined {
     return this.#saved.cursor;
+  }
+
+  get rewind(): Rewind | undefined {
+    return this.#saved.rewind;
   }
 
   /** True if the read takes no more records. */
@@ -209,7 +217,9 @@ export class CursorRead {
     if (latest?.epoch !== before?.epoch) return this.#ending.abort();
     // A cursor must not go back: the source may have deleted what the later one covers.
     if (
-      latest?.reserved !== before?.reserved || latest?.cursor !== before?.cursor
+      latest?.reserved !== before?.reserved ||
+      latest?.cursor !== before?.cursor ||
+      JSON.stringify(latest?.rewind) !== JSON.stringify(before?.rewind)
     ) {
       return this.#ending.abort();
     }

@@ -2,6 +2,7 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
 import { cursorNumbers } from "./limits.ts";
+import type { Rewind } from "./rewind.ts";
 
 /** The first sequence number of a partition. */
 export const firstNumber = 1n;
@@ -14,6 +15,8 @@ export interface SavedCursor {
   readonly reserved: bigint;
   /** The epoch of the partition's offset. It changes when an operator resets the partition. */
   readonly epoch: number;
+  /** The latest rewind in this epoch. It stays after its end, because a repair can read its records again. */
+  readonly rewind?: Rewind | undefined;
 }
 
 /**
@@ -63,9 +66,14 @@ export function cursorKey(sourceId: string, partition: number): string {
 export function checkpointOf(
   sourceId: string,
   partition: number,
-  { cursor, reserved, epoch }: SavedCursor,
+  { cursor, reserved, epoch, rewind }: SavedCursor,
 ): MessageInit<SaveCheckpointRequest> {
-  const json = JSON.stringify({ cursor, reserved: `${reserved}`, epoch });
+  const json = JSON.stringify({
+    cursor,
+    reserved: `${reserved}`,
+    epoch,
+    rewind,
+  });
   return {
     serviceId: cursorKey(sourceId, partition),
     checkpointId: cursorCheckpointId,
@@ -80,8 +88,8 @@ export function cursorIn(
     | undefined,
 ): SavedCursor | undefined {
   if (checkpoint?.checkpointId !== cursorCheckpointId) return undefined;
-  const { cursor, reserved, epoch } = JSON.parse(
+  const { cursor, reserved, epoch, rewind } = JSON.parse(
     new TextDecoder().decode(checkpoint.data),
   );
-  return { cursor, reserved: BigInt(reserved), epoch };
+  return { cursor, reserved: BigInt(reserved), epoch, ...rewind && { rewind } };
 }

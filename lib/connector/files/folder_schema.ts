@@ -13,6 +13,7 @@ import {
   type OnConflict,
   textColumn,
   widerColumn,
+  withoutRespelling,
 } from "../../formats/parquet/column_choice.ts";
 import type { FileStyle } from "../../formats/parquet/file_builder.ts";
 import {
@@ -61,10 +62,6 @@ interface Note {
   readonly form: FolderForm;
   readonly type: DataType;
 }
-
-const widened = "Parquet column widened";
-const respelled =
-  `${widened} to text. Its earlier values now all have one spelling. To keep their own zeros and offsets, load a new folder with the type text in "types"`;
 
 const keepFirst: OnConflict = (first) => first;
 /** In a folder whose files stay, the quotes of JSON would change the texts of a column. */
@@ -172,14 +169,20 @@ export class FolderSchema {
   }
 
   encoder(atSource: DataType): FileEncoder {
-    const { former } = this.#settings;
+    const { former, keep_types } = this.#settings;
+    const keepsSpelling = this.rewrites && keep_types !== false;
     const textTakesAll = !this.rewrites || !!former?.hasText;
     return new GrowingEncoder(this.type, {
       atSource,
       former,
-      keepsTypes: this.#kept !== unknownType,
+      keepsTypes: keepsSpelling || this.#kept !== unknownType,
       reading: { infers: this.infers, textTakesAll },
-      join: (present, needed) => this.#joined(present, needed),
+      join: (present, needed) => {
+        const wider = this.#joined(present, needed);
+        return keepsSpelling
+          ? withoutRespelling(wider, present, this.type)
+          : wider;
+      },
     });
   }
 
@@ -197,13 +200,10 @@ export class FolderSchema {
     const before = this.type;
     if (this.grow(type)) {
       for (const change of changedColumns(before, this.type)) {
-        if (!change.from) continue;
-        const mayRespell = change.to === "text" && this.rewrites &&
-          !/^(u?int|date)/.test(change.from);
         // The end of the run says what has changed since the former file.
-        if (!mayRespell && this.#settings.former?.has(change.column)) continue;
-        if (mayRespell) this.#stage.log.warn(respelled, { ...change });
-        else this.#stage.log.warn(widened, { ...change }, widenedTo(change.to));
+        if (!change.from || this.#settings.former?.has(change.column)) continue;
+        const problem = widenedTo(change.to);
+        this.#stage.log.warn("Parquet column widened", { ...change }, problem);
       }
     }
     if (isGiven) {

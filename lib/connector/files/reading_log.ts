@@ -103,7 +103,7 @@ export class ReadingLog {
         this.#advice(at ? "or" : "Set", names, () => rule)
       );
       this.#log.warn(
-        `${subject(names)} stays text: ${cause}`,
+        `${subject(names)} ${isLate ? "has a late" : "stays"} text: ${cause}`,
         isLate ? { ...place, column: names[0]! } : place,
         guess(...all),
       );

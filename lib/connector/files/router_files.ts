@@ -9,10 +9,16 @@ import { processPermits } from "../../base/permissions.ts";
 import { thisSystem } from "../../base/platform.ts";
 
 /** The folders in a data directory. An operator can make each one a link to another disk. */
-export const stateFolders: readonly string[] = ["aside", "backups", "dedupe"];
+export const stateFolders: readonly string[] = [
+  "aside",
+  "backups",
+  "buffer-marks",
+  "buffers",
+  "dedupe",
+];
 
 const stateFiles = [
-  "(raft|letters)\\.(kv(-wal|-shm|-journal)?|mark)",
+  "(raft|letters)\\.(kv(\\.new)?(-wal|-shm|-journal)?|mark)",
   "(letters\\.)?lock",
   "recover\\.(order|answer)",
   "owner\\.token",

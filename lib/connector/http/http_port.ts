@@ -37,6 +37,7 @@ import {
 import { RequestBodies } from "./request_bodies.ts";
 
 type PortOptions = ValuesOf<typeof listenFields>;
+type Answer = (request: Request) => Promise<Response>;
 type Tls = PortOptions["tls"];
 
 export class HttpPort {
@@ -48,6 +49,7 @@ export class HttpPort {
   #refused: { readonly tls: Tls; readonly error: unknown } | undefined;
   /** Starts a server. Undefined before `listen`, and after `close`. */
   #serve: ((tls: Tls) => PortServer) | undefined;
+  #answer!: Answer;
   #running: PortServer | undefined;
   #relay: PortRelay | undefined;
   #requests = 0;
@@ -67,9 +69,10 @@ export class HttpPort {
 
   /** `answer` must call `finish` once for each request. */
   listen(
-    answer: (request: Request) => Promise<Response>,
+    answer: Answer,
     backlog: Backlog,
   ): void {
+    this.#answer = answer;
     this.bodies.backlog = backlog;
     const { hostname, port } = new URL(`tcp://${withIpv6(this.#listen)}`);
     const address = { hostname: bareHost(hostname), port: Number(port) };
@@ -85,7 +88,7 @@ export class HttpPort {
         }, async (request) => {
           this.#requests++;
           this.#openRequests++;
-          const response = await answer(request);
+          const response = await this.#answer(request);
           if (this.#held) await this.#held.promise;
           if (
             !this.#keepsAlive || run.hasFailed || this.#running?.cut !== cut
@@ -109,6 +112,13 @@ export class HttpPort {
       throw bindError("listen", this.#listen, error);
     }
     this.#serve = serve;
+  }
+
+  /** Gives the next requests to the edited source. Its address is the same, and so is whether it has `tls`. */
+  edit(answer: Answer, { max_bytes, tls }: PortOptions): Promise<void> {
+    this.#answer = answer;
+    this.bodies.bytesMax = max_bytes;
+    return this.renew(tls);
   }
 
   /** Shows `tls` to new connections. If it is invalid, this rejects, and the old certificate stays. */

@@ -22,7 +22,7 @@ interface Upload {
 export class RequestBodies {
   /** Counts the open bodies. */
   backlog: Backlog = new Backlog();
-  readonly #bytesMax: number;
+  bytesMax: number;
   readonly #time: Clock & Scheduler;
   /** In the order of their deadlines. */
   readonly #uploads: Set<Upload> = new Set();
@@ -35,7 +35,7 @@ export class RequestBodies {
     bytesMax: number,
     time: Clock & Scheduler = { ...systemClock, ...systemScheduler },
   ) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
     this.#time = time;
   }
 
@@ -68,7 +68,7 @@ export class RequestBodies {
 
   /** Rejects with a RefusedRequest. The result also counts as open, until the `release` of `body`. */
   async decompress(body: Uint8Array, coding: string): Promise<Uint8Array> {
-    const expand = await decompressor(coding, this.#bytesMax);
+    const expand = await decompressor(coding, this.bytesMax);
     this.#requireRoom(body.length, 0);
     const plain = expand(body);
     if (plain === body) return body;
@@ -97,9 +97,9 @@ export class RequestBodies {
     const { headers } = request;
     const length = Number(headers.get("content-length"));
     const isSmall = length > 0 && length <= smallBodyBytesMax &&
-      length <= this.#bytesMax && headers.get("transfer-encoding") === null;
+      length <= this.bytesMax && headers.get("transfer-encoding") === null;
     // A sender cannot take room by announcing a length, but it is refused before its body is read.
-    if (!isSmall && length <= this.#bytesMax) this.#requireRoom(0, length);
+    if (!isSmall && length <= this.bytesMax) this.#requireRoom(0, length);
     if (!isSmall) return this.#stream(request, upload);
     this.#reserve(upload, length);
     return request.bytes();
@@ -125,7 +125,7 @@ export class RequestBodies {
   }
 
   #reserve(upload: Upload, bytes: number): void {
-    const bytesMax = this.#bytesMax;
+    const bytesMax = this.bytesMax;
     if (upload.reservedBytes + bytes > bytesMax) throw tooLarge(bytesMax);
     this.#requireRoom(upload.reservedBytes, bytes);
     this.backlog.add(bytes);

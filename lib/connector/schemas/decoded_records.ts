@@ -1,6 +1,6 @@
 /**
  * Gives the records of a source JSON in place of their binary keys and values. A message that cannot
- * be decoded keeps its bytes, and is marked as unreadable.
+ * be decoded keeps its bytes, and is marked as unreadable. A port refuses a request that breaks a JSON Schema.
  */
 import { Buffer } from "node:buffer";
 import type { MessageInit } from "../../../proto/codec.ts";
@@ -16,19 +16,23 @@ import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { tombstoneName } from "../../data/tombstone.ts";
 import { ByteReader } from "../../formats/byte_reader.ts";
 import { branchesName } from "../../formats/message_codec.ts";
-import { Misfit } from "../../formats/misfit.ts";
+import { InvalidJson, Misfit } from "../../formats/misfit.ts";
 import type { ReadRecords, SourceEvent } from "../contract.ts";
 import type { Facts } from "../facts.ts";
 import { mayHaveIdHeaders, metadataIn, takeIdHeaders } from "./framing.ts";
 import { decodedEventBytes } from "./limits.ts";
 import type { PartDecoder } from "./part_decoder.ts";
+import { RefusedRequest } from "../http/refused_request.ts";
 
 export interface Decoders {
   readonly key: PartDecoder | undefined;
   readonly value: PartDecoder | undefined;
 }
 
-export type SubjectFacts = Pick<Facts, "subjectStart" | "subjectMetadata">;
+export type SubjectFacts = Pick<
+  Facts,
+  "subjectStart" | "subjectMetadata" | "listens"
+>;
 
 /** The batch of the driver, with readers for its keys and its payloads. */
 interface Input {
@@ -170,6 +174,10 @@ export class DecodedRecords {
       } else out.payload.range(values.view, start, end);
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
+      if (error instanceof InvalidJson && this.#facts.listens) {
+        const reason = `The body does not fit the schema: ${error.sentence}`;
+        throw new RefusedRequest(422, reason, "body");
+      }
       fault = this.#unreadable(`Cannot decode the ${part}: ${error.sentence}`);
       [out.key.length, out.payload.length] = [keyLength, valueLength];
       out.key.range(keys.view, keyStart, keyEnd);

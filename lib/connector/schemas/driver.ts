@@ -56,10 +56,9 @@ export function withDecoding<Source extends Reader | Listener>(
       checked(options, driver.check?.(options, stage, ...rest), async (at) => {
         const { key, value } = await decodersOf(options, at, stage);
         const topic = facts.subjectStart ?? "";
-        return [
-          ...await key?.warnings(topic) ?? [],
-          ...await value?.warnings(topic) ?? [],
-        ];
+        await key?.check(topic);
+        await value?.check(topic);
+        return [];
       }),
     open: (options, stage) =>
       withRegistry(options, async (registry) => {
@@ -99,11 +98,8 @@ export function withEncoding(
     ...driver,
     check: (options, stage, ...rest) =>
       checked(options, driver.check?.(options, stage, ...rest), async (at) => {
-        const warnings: string[] = [];
-        for (const each of encodersOf(options, at, stage)) {
-          warnings.push(...await each?.check() ?? []);
-        }
-        return warnings;
+        for (const each of encodersOf(options, at, stage)) await each?.check();
+        return [];
       }),
     open: (options, stage) =>
       withRegistry(options, async (registry) => {
@@ -119,15 +115,19 @@ export function withEncoding(
 function decodeAll(source: Reader | Listener, records: DecodedRecords): void {
   if ("listen" in source) {
     const listen = source.listen.bind(source);
-    source.listen = (deliver, backlog) =>
-      listen((given) => {
-        // The records can wait for the registry.
-        const bytes = payloadBytes(given);
-        backlog.add(bytes);
-        return records.list(given).finally(() => backlog.add(-bytes)).then(
-          deliver,
-        );
-      }, backlog);
+    source.listen = (deliver, backlog, open) =>
+      listen(
+        (given) => {
+          // The records can wait for the registry.
+          const bytes = payloadBytes(given);
+          backlog.add(bytes);
+          return records.list(given).finally(() => backlog.add(-bytes)).then(
+            deliver,
+          );
+        },
+        backlog,
+        open,
+      );
   } else {
     const read = source.read.bind(source);
     source.read = (start) => records.events(read(start), start.signal);

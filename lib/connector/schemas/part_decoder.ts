@@ -28,8 +28,8 @@ import {
   type SchemaId,
   UnknownSchema,
 } from "./registry.ts";
-import { readVerdict, type Rule } from "./rules.ts";
-import { skippedFieldWarning } from "./skipped_fields.ts";
+import { changesData, readRules, refuseRules, type Rule } from "./rules.ts";
+import { refuseSkipped, skippedFieldWarning } from "./skipped_fields.ts";
 import type { SubjectOf } from "./subjects.ts";
 
 export interface DecoderParts {
@@ -57,14 +57,15 @@ export class PartDecoder {
   readonly #loading = new Map<string, Promise<void>>();
   /** Before this time, no message waits for an id that the registry lacks. */
   #patientAtMs = 0;
-  readonly #warnings = new Set<string>();
   readonly #noteSkipped: NoteSkipped;
 
   private constructor(parts: DecoderParts) {
     this.#parts = parts;
     const isChosen = isLocal(parts.choice) ||
       parts.choice.subject !== undefined;
-    this.#noteSkipped = skippedFieldWarning(parts.stage.log, isChosen);
+    this.#noteSkipped = isChosen
+      ? skippedFieldWarning(parts.stage.log)
+      : refuseSkipped;
   }
 
   static open(parts: DecoderParts): Promise<PartDecoder> {
@@ -82,7 +83,7 @@ export class PartDecoder {
       const options = { isFramed: !!registry, message };
       const schema = await decoder.#announced(given.schema, options);
       const format = await messageFormat(schema.type);
-      const decode = format.decoder(schema, {
+      const decode = await format.decoder(schema, {
         isFramed: false,
         message,
         noteSkipped: decoder.#noteSkipped,
@@ -97,19 +98,18 @@ export class PartDecoder {
     return !this.#only;
   }
 
-  /** What `apply` can tell about the rules of this topic's messages. */
-  async warnings(topic: string): Promise<readonly string[]> {
+  /** For `apply`. Throws FailedPrecondition if the latest schema of this topic has a rule for readers. */
+  async check(topic: string): Promise<void> {
     const { registry, subjectOf } = this.#parts;
     const subject = await subjectOf(topic);
     const latest = subject && await registry?.latestRules(subject) || [];
-    const { refusal, warnings } = this.#verdictOn(latest);
-    return [...new Set([refusal ?? [], warnings].flat())]
-      .map((words) => `The subject ${quote(subject)} ${words}`);
+    const rules = this.#rulesFor(latest, this.#wanted !== undefined);
+    refuseRules(`The subject ${quote(subject)}`, rules);
   }
 
   /**
    * Appends the JSON of all of `input`, and returns the name of its type. Returns a promise if it must
-   * first get a schema, which rejects only if the registry or the cluster is at fault. Throws a Misfit.
+   * first get a schema, which rejects only if the registry, a rule or the cluster is at fault. Throws a Misfit.
    */
   decode(
     input: ByteReader,
@@ -162,19 +162,18 @@ export class PartDecoder {
 
   async #decoderOf(id: SchemaId, topic: string): Promise<Decode> {
     if (Number(id) < 0) throw new InvalidSchema("no id is negative");
-    const { subjectOf, stage } = this.#parts;
-    const written = await this.#awaited(id, await subjectOf(topic));
+    const subject = await this.#parts.subjectOf(topic);
+    const written = await this.#awaited(id, subject);
     const { type } = written.schema, wanted = this.#wanted?.schema;
     if (wanted && wanted.type !== type) {
       throw new InvalidSchema(`it is ${type}, and not ${wanted.type}`);
     }
-    const { refusal, warnings } = this.#verdictOn(written.rules);
-    if (refusal) throw new InvalidSchema(`it ${refusal}`);
-    for (const words of warnings) {
-      if (this.#warnings.has(words)) continue;
-      if (this.#warnings.size < schemasCachedMax) this.#warnings.add(words);
-      stage.log.warn(`Rule not run: the schema ${id} ${words}`);
-    }
+    const migrates = !!wanted && wanted.text !== written.schema.text;
+    // The messages wait, because a replay would not decode them again.
+    refuseRules(
+      `The schema ${id}`,
+      this.#rulesFor(written.rules, migrates).filter(changesData),
+    );
     const schema = wanted
       ? { ...written.schema, mapping: wanted.mapping }
       : await this.#announced(written.schema, { isFramed: true });
@@ -183,10 +182,10 @@ export class PartDecoder {
     return format.decoder(schema, options, wanted);
   }
 
-  #verdictOn(written: readonly Rule[]): ReturnType<typeof readVerdict> {
+  #rulesFor(written: readonly Rule[], migrates: boolean): readonly Rule[] {
     const wanted = this.#wanted?.rules
       .filter(({ phase }) => phase !== "encoding");
-    return readVerdict([...written, ...wanted ?? []], wanted !== undefined);
+    return readRules([...written, ...wanted ?? []], migrates);
   }
 
   /** A node of the registry can learn a new id after its first message. Wrong ids must not stall the source. */

@@ -12,7 +12,7 @@ import { latestSchemaAgeMs } from "./limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import { isLocal, mappingOf, type SchemaChoice } from "./options.ts";
 import type { Registry } from "./registry.ts";
-import type { Rule } from "./rules.ts";
+import { changesData, type Rule } from "./rules.ts";
 import { checkWriteRules } from "./subjects.ts";
 
 export class PartEncoder {
@@ -35,12 +35,12 @@ export class PartEncoder {
     this.#stage = stage;
   }
 
-  /** Throws if the sink could not write with this schema, and returns warnings. It registers nothing. */
-  async check(): Promise<readonly string[]> {
+  /** Throws if the sink could not write with this schema. It registers nothing. */
+  async check(): Promise<void> {
     const choice = this.#choice, registry = this.#registry;
     const local = isLocal(choice) && await localSchema(choice, this.#stage);
     if (local) await usable(choice, () => this.#encoderOf(local));
-    if (!registry) return [];
+    if (!registry) return;
     const subject = await this.#subject();
     if (local) {
       return checkWriteRules(
@@ -110,9 +110,7 @@ export class PartEncoder {
   /** If a new version encrypts a field, the sink must not go on with the old one. */
   #obey(subject: string, rules: readonly Rule[]): void {
     try {
-      for (const warning of checkWriteRules(subject, rules)) {
-        this.#stage.log.warn("Rule not run", { warning });
-      }
+      checkWriteRules(subject, rules.filter(changesData));
     } catch (error) {
       this.#current = undefined;
       throw error;

@@ -1,9 +1,9 @@
 // Pure
 /**
  * The rules of a data contract in Confluent's registry. Its clients run them, and the broker does not.
- * Conveyor runs none, so it must refuse a rule or report it.
+ * Conveyor runs none, so `apply` refuses each rule that the user has not named.
  */
-import { quote } from "../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
 
 export interface Rule {
   readonly name: string;
@@ -12,12 +12,6 @@ export interface Rule {
   readonly phase: typeof phases[number];
   readonly isCondition: boolean;
   readonly mode: string;
-}
-
-export interface RuleVerdict {
-  /** Follows the name of the schema. */
-  readonly refusal: string | undefined;
-  readonly warnings: readonly string[];
 }
 
 const phases = ["domain", "encoding", "migration"] as const;
@@ -42,46 +36,41 @@ export function rulesIn(
   );
 }
 
-/** Readers expect that a writer has run each transformation, such as the encryption of a field. */
-export function writeVerdict(rules: readonly Rule[]): RuleVerdict {
-  const own = rules.filter(({ mode }) => mode.startsWith("WRITE"));
-  const refused = own.find(({ isCondition }) => !isCondition);
-  return {
-    refusal: refused &&
-      sentence(refused, "a sink would write the values unchanged"),
-    warnings: own.filter(({ isCondition }) => isCondition)
-      .map((rule) => sentence(rule, "the sink does not check records by it")),
-  };
+export function writeRules(rules: readonly Rule[]): readonly Rule[] {
+  return rules.filter(({ mode }) => mode.startsWith("WRITE"));
 }
 
-/** `hasReaderSchema` is true if the source gives all records the form of one version. */
-export function readVerdict(
+/** `migrates` is true if the source gives messages the form of another version. */
+export function readRules(
   rules: readonly Rule[],
-  hasReaderSchema: boolean,
-): RuleVerdict {
-  const own = rules.filter(({ phase, mode }) =>
-    phase === "migration" ? hasReaderSchema : mode.endsWith("READ")
+  migrates: boolean,
+): readonly Rule[] {
+  return rules.filter(({ phase, mode }) =>
+    phase === "migration" ? migrates : mode.endsWith("READ")
   );
-  const refused = own.find(({ phase, isCondition }) =>
-    phase === "encoding" && !isCondition
-  );
-  return {
-    refusal: refused && sentence(refused, "a source cannot decode the bytes"),
-    warnings: own.filter((rule) => rule !== refused).map((rule) =>
-      sentence(
-        rule,
-        rule.isCondition
-          ? "the source does not check messages by it"
-          : rule.phase === "migration"
-          ? "messages of other versions are not migrated, and their fields can get defaults"
-          : "values arrive as they are stored, which can be encrypted",
-      )
-    ),
-  };
 }
 
-function sentence({ name, type }: Rule, result: string): string {
-  return `has the rule ${quote(name)} of the type ${
-    quote(type)
-  }, which Conveyor cannot run: ${result}. To accept that, add the rule to "registry.ignore_rules"`;
+/** Only such a rule stops a stage that runs. Without a condition, each value is still right. */
+export function changesData({ isCondition }: Rule): boolean {
+  return !isCondition;
+}
+
+/** Throws FailedPrecondition if there is a rule. `owner` names its subject or its schema. */
+export function refuseRules(owner: string, [rule]: readonly Rule[]): void {
+  if (!rule) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `${owner} has the rule ${quote(rule.name)} of the type ${
+      quote(rule.type)
+    }, which Conveyor cannot run: ${
+      resultWithout(rule)
+    }. To accept that, add the rule to "registry.ignore_rules"`,
+  );
+}
+
+function resultWithout({ isCondition, phase }: Rule): string {
+  if (isCondition) return "no record would be checked by it";
+  return phase === "migration"
+    ? "the fields of other versions could get defaults"
+    : "values would pass unchanged, neither encrypted nor decrypted";
 }

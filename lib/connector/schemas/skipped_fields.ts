@@ -1,15 +1,21 @@
-/** Warns once of each field that Protobuf messages have and their schema lacks. */
+/** Decides about the fields that Protobuf messages have and their schema lacks. */
 import type { Log } from "../../base/log.ts";
-import { noteOmission } from "../../base/omission.ts";
 import type { NoteSkipped } from "../../formats/byte_reader.ts";
+import { Misfit } from "../../formats/misfit.ts";
 import { warnedNamesMax } from "../limits.ts";
 
-/** If the user has chosen the schema, it may be partial on purpose, so a skipped field is no problem. */
-export function skippedFieldWarning(log: Log, isChosen: boolean): NoteSkipped {
+/** For the schema that a message itself names. */
+export function refuseSkipped(type: string, number: number): never {
+  throw new Misfit(
+    `has the field ${number}, which the type ${type} of its own schema lacks. Name the schema that you want in "value_schema" or "key_schema"`,
+  );
+}
+
+/** For a schema that the user has chosen, which may be partial on purpose. Warns once of each field. */
+export function skippedFieldWarning(log: Log): NoteSkipped {
   const warned = new Map<string, Set<number>>();
   let count = 0;
   return (type, number) => {
-    if (!isChosen) noteOmission(log, "protobuf_field", { type, number });
     const numbers = warned.get(type);
     if (numbers?.has(number) || count >= warnedNamesMax) return;
     warned.set(type, new Set(numbers).add(number));

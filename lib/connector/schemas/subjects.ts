@@ -1,7 +1,7 @@
 /** Finds the subject of keys or values as Confluent's clients do, and acts on the rules of its schemas. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { Registry } from "./registry.ts";
-import { type Rule, writeVerdict } from "./rules.ts";
+import { refuseRules, type Rule, writeRules } from "./rules.ts";
 
 export type PartName = "key" | "value";
 
@@ -34,13 +34,7 @@ export function subjectFinder(
   };
 }
 
-/** Throws FailedPrecondition if a sink must not write with these rules. Returns warnings. */
-export function checkWriteRules(
-  subject: string,
-  rules: readonly Rule[],
-): readonly string[] {
-  const { refusal, warnings } = writeVerdict(rules);
-  const start = `The subject ${quote(subject)}`;
-  if (!refusal) return [...new Set(warnings)].map((each) => `${start} ${each}`);
-  throw new ConveyorError(Code.FailedPrecondition, `${start} ${refusal}`);
+/** Throws FailedPrecondition if one of these rules is for writers. */
+export function checkWriteRules(subject: string, rules: readonly Rule[]): void {
+  refuseRules(`The subject ${quote(subject)}`, writeRules(rules));
 }

@@ -1,23 +1,22 @@
-/** An update of a key makes one record, which has the new key. Only a mirror also removes the old key. */
-import { systemClock } from "../../base/clock.ts";
-import { RareWarnings } from "../../net/rare_warnings.ts";
-import type { StageContext, TableName } from "../contract.ts";
+/** An update of a key makes one record, which has the new key. Its metadata tells sinks that the old key is gone. */
+import { sharedFields } from "../../data/batch_builder.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { newKeyEntry, oldKeyEntry } from "../../data/removal_marks.ts";
 
-export type KeyUpdateWarning = (table: TableName) => void;
+const decoder = new TextDecoder();
 
-export function keyUpdateWarning(
-  { log, sinksBehind }: StageContext,
-): KeyUpdateWarning {
-  const warnings = new RareWarnings(systemClock, {
-    // An edit of the pipeline can add a sink while the source runs, so each warning asks again.
-    warn: async (message, fields) => {
-      if ((await sinksBehind?.().catch(() => {}))?.areMirrors) return;
-      log.warn(message, fields);
-    },
+/** The serialized metadata. `writeKey` writes the key of a row as JSON. */
+export function keyUpdateFields<Row>(
+  before: Row,
+  after: Row,
+  writeKey: (out: ByteWriter, row: Row) => void,
+): Uint8Array {
+  const keyOf = (row: Row): string => {
+    const out = new ByteWriter();
+    writeKey(out, row);
+    return decoder.decode(out.written);
+  };
+  return sharedFields({
+    metadata: { [oldKeyEntry]: keyOf(before), [newKeyEntry]: keyOf(after) },
   });
-  return ({ schema, name }) =>
-    warnings.warn(
-      'Key of a row was updated: a sink that is no mirror keeps the old key too. The record has that key in "before"',
-      { table: `${schema}.${name}` },
-    );
 }

@@ -1,5 +1,6 @@
 // Pure
 /** Finds what a cutover cannot mend by itself, before it changes the target. */
+import { claimRelated } from "../../mirror/claim_words.ts";
 import type { Obstacle } from "../move.ts";
 import { quotedName } from "./schema/sql_text.ts";
 import { databaseOwner, type SchemaObject } from "./schema/types.ts";
@@ -47,8 +48,11 @@ export function obstaclesOf(
   const keys = new Set(wanted.map(({ key }) => key));
   for (const { key, mirror: other } of claims) {
     if (other === mirror || !keys.has(key)) continue;
-    const reason = `It is the copy of another mirror, ${other}`;
-    obstacles.push({ object: key, reason });
+    obstacles.push({
+      object: key,
+      reason: "It is the copy of another mirror",
+      related: claimRelated(mirror, other),
+    });
   }
   return obstacles;
 }

@@ -176,8 +176,15 @@ export class AutoColumn implements ColumnSample, SettledColumn {
       const rule = `must be ${expected} like the first rows, or get a rule`;
       throw Misfit.of(rule, cell);
     }
-    this.#hasStray = true;
     this.report(next);
+    // No sink can know that an earlier NULL was `NA`, or that 5 was `+5`.
+    if (assumed && !assumed.format) {
+      throw Misfit.of(
+        "must be like the first rows, or get the type text",
+        cell,
+      );
+    }
+    this.#hasStray = true;
     return false;
   }
 

@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** What the option `types` says about the columns of an input. */
+import { Code, ConveyorError } from "../../base/errors.ts";
 import { optionText } from "../../base/option_words.ts";
 import { type DataType, decimalType } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
@@ -74,5 +75,8 @@ export function typesAdvice(): string {
 /** A reader calls this before its first cell. A pipeline whose user must choose the types has `types: {}`. */
 export function requireTypes(types: GivenTypes | undefined): void {
   if (types?.size !== 0) return;
-  throw new Error(`the source needs "types", ${typesAdvice()}`);
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `the source needs "types", ${typesAdvice()}`,
+  );
 }

@@ -372,7 +372,7 @@ export function doubt(
   return { ...text, doubt: { cause: `${quote(value)} ${cause}`, choices } };
 }
 
-function lateDoubt(...given: Parameters<typeof doubt>): Reading {
+export function lateDoubt(...given: Parameters<typeof doubt>): Reading {
   return { ...text, doubt: { ...doubt(...given).doubt!, isLate: true } };
 }
 

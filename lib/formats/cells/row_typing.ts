@@ -239,6 +239,7 @@ export class RowTyping {
         else column.write(out, bytes, from, to, isCell && !isDescribed);
       } catch (error) {
         if (!(error instanceof Misfit)) throw error;
+        this.settle();
         return `does not fit "types": the column ${
           quote(name)
         } ${error.message}`;

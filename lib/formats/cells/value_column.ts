@@ -15,6 +15,7 @@ import {
   type Earlier,
   type Habit,
   isBlank,
+  lateDoubt,
   laterReading,
   likeEarlier,
   type Reading,
@@ -117,7 +118,9 @@ export class ValueColumn implements ValueSample {
     const next = laterReading(known, sample, this.#habits, false);
     const rule = next.assumed ?? { type: "decimal" };
     this.report(
-      next.doubt ? next : doubt(cell, "is a number in quotes", [rule, asText]),
+      next.doubt
+        ? next
+        : lateDoubt(cell, "is a number in quotes", [rule, asText]),
     );
   }
 

@@ -10,7 +10,7 @@ import { readJson } from "../../data/json_reader.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { valueDepthMax } from "../limits.ts";
 import { referencesOf, type Schema } from "../message_codec.ts";
-import { InvalidSchema, Misfit } from "../misfit.ts";
+import { InvalidJson, InvalidSchema } from "../misfit.ts";
 import { inLaterForm } from "./draft_4.ts";
 
 /** Throws InvalidSchema. The result throws a Misfit. */
@@ -24,7 +24,9 @@ export function validatorOf(schema: Schema): (json: Uint8Array) => void {
     if (validate(value)) return;
     const { instancePath, message, params } = validate.errors!.at(-1)!;
     const { additionalProperty: name } = params;
-    const fault = new Misfit(`${message}${name ? `, found "${name}"` : ""}`);
+    const fault = new InvalidJson(
+      `${message}${name ? `, found "${name}"` : ""}`,
+    );
     fault.path.push(...instancePath.split("/").slice(1));
     throw fault;
   };

@@ -16,7 +16,7 @@ import {
   isText,
 } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
-import { asDecimal, joined } from "../../table/widening.ts";
+import { asDecimal, joined, losesSpelling } from "../../table/widening.ts";
 
 export const textColumn: DataType = { kind: "string" };
 export const jsonColumn: DataType = { kind: "json" };
@@ -79,6 +79,26 @@ export function widerColumn(
   const isFlat = isScalar(a) && isScalar(b);
   return isFlat && widerScalar(a, b) ||
     onConflict(a, isFlat ? textColumn : jsonColumn);
+}
+
+/**
+ * `wider`, in which a column keeps its `present` type if text would respell the values of the `stored` files.
+ * Cells are never nested, so only the top level counts.
+ */
+export function withoutRespelling(
+  wider: DataType,
+  present: DataType,
+  stored: DataType,
+): DataType {
+  if (wider.kind !== "object") return wider;
+  const [own, earlier] = [present, stored]
+    .map((type) => new Map("fields" in type ? type.fields : []));
+  const fields = wider.fields.map(([name, type]) => {
+    const was = earlier!.get(name);
+    const isKept = type.kind === "string" && was && losesSpelling(was);
+    return [name, isKept && own!.get(name) || type] as const;
+  });
+  return { ...wider, fields };
 }
 
 /** The map that holds the objects with these fields. */

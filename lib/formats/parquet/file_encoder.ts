@@ -55,7 +55,7 @@ export interface Growth {
   readonly atSource: DataType;
   readonly reading: Reading;
   readonly former?: FormerColumns | undefined;
-  /** True if `join` turns no column into text, because of `keep_types`. */
+  /** True if `join` keeps columns from becoming text, by `keep_types`. */
   readonly keepsTypes?: boolean;
   /** Joins the present columns with the columns that records need. */
   join(present: DataType, needed: DataType): DataType;

@@ -224,7 +224,7 @@ class RowSample {
   }
 
   #becomeMap(place: Place): Place {
-    const fields = this.#allFieldsOf(place);
+    const fields = withColumns(place, this.#fieldsOf(place));
     const { item } = mapOf(fields);
     this.#size -= sizeOf({ kind: "object", fields }) - sizeOf(item);
     place.fields = undefined;
@@ -233,13 +233,6 @@ class RowSample {
 
   #fieldsOf({ fields }: Place): (readonly [string, DataType])[] {
     return Array.from(fields!, ([name, each]) => [name, this.#typeOf(each)]);
-  }
-
-  /** With the columns that exist. */
-  #allFieldsOf(place: Place): readonly (readonly [string, DataType])[] {
-    const fields = this.#fieldsOf(place);
-    const all = widerColumn(place.column, { kind: "object", fields });
-    return "fields" in all ? all.fields : fields;
   }
 
   #typeOf(place: Place): DataType {
@@ -252,10 +245,11 @@ class RowSample {
       return { kind: "map", item };
     }
     if (fields) {
-      const all = this.#allFieldsOf(place);
+      const own = this.#fieldsOf(place);
+      const all = withColumns(place, own);
       return this.#reading.infers && hasIdsAsNames(place, all)
         ? mapOf(all)
-        : { kind: "object", fields: this.#fieldsOf(place) };
+        : { kind: "object", fields: own };
     }
     if (scalars instanceof TypeSample) {
       return this.#sampled(place.hint, scalars.type);
@@ -279,6 +273,15 @@ class RowSample {
     const digits = type.form === "date" ? 0 : Math.max(6, type.digits);
     return columnFor({ ...type, digits });
   }
+}
+
+/** Adds the columns that exist. */
+function withColumns(
+  { column }: Place,
+  fields: readonly (readonly [string, DataType])[],
+): readonly (readonly [string, DataType])[] {
+  const all = widerColumn(column, { kind: "object", fields });
+  return "fields" in all ? all.fields : fields;
 }
 
 function itemPlace({ column, hint }: Place, kind: "list" | "map"): Place {

@@ -1,7 +1,11 @@
 /** Loads the code of a function, prepares its globals, and puts its errors into words. */
 import { messageOf, quote } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
-import { linesOf, originAt, type Span } from "../bundle_lines.ts";
+import {
+  linesOf,
+  originAt,
+  type Span,
+} from "../../records/pipeline/bundle_lines.ts";
 import type { ViewedRecord } from "../../data/payload_views.ts";
 import { withHints } from "./hints.ts";
 import { type FunctionSecrets, readFrame } from "./protocol.ts";
@@ -16,9 +20,10 @@ let spans: readonly Span[] | undefined;
 export let hide = (message: string): string => message;
 
 export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
-  const { secrets, hidden = [] }: FunctionSecrets = JSON.parse(
-    new TextDecoder().decode(readFrame()),
-  );
+  const { secrets, resolvedConfig: config, hidden = [] }: FunctionSecrets = JSON
+    .parse(
+      new TextDecoder().decode(readFrame()),
+    );
   hide = secretHider(hidden);
   const text = new TextDecoder().decode(code);
   spans = linesOf(text);
@@ -27,8 +32,11 @@ export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
   const module = await import(URL.createObjectURL(blob));
   if (typeof module.default === "function") {
     const loaded = withHints(module.default, text);
-    if (secrets === undefined) return loaded;
-    const added = { secrets: Object.freeze(secrets) };
+    if (!secrets && !config) return loaded;
+    const added = {
+      ...secrets && { secrets: Object.freeze(secrets) },
+      ...config && { config: Object.freeze(config) },
+    };
     return (record, context) => loaded(record, Object.assign(context, added));
   }
   throw new TypeError(

@@ -15,6 +15,8 @@ export interface WorkerSetup {
 /** What a function gets as `context.secrets`, and the values that must not leave its process in a message. */
 export interface FunctionSecrets {
   readonly secrets?: Readonly<Record<string, string>> | undefined;
+  /** Takes the place of the config in the requests. */
+  readonly resolvedConfig?: Readonly<Record<string, string>> | undefined;
   readonly hidden?: readonly (readonly [reference: string, value: string])[];
 }
 

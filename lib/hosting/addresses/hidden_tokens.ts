@@ -1,5 +1,5 @@
 /** Keeps the token of a stage out of the errors of its service, which can quote the token that it refuses. */
-import { secretHider } from "../../base/secret_hider.ts";
+import { hideInError, secretHider } from "../../base/secret_hider.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { hiddenTokensMax } from "./limits.ts";
@@ -49,14 +49,7 @@ export class HidingPool extends ChannelPool {
     }
   }
 
-  /** Changes the error itself, because its class and its cause decide about the retry. */
   #rethrow(error: unknown): never {
-    for (let each = error; each instanceof Error; each = each.cause) {
-      const message = this.#hide(each.message);
-      if (message === each.message) continue;
-      each.message = message;
-      if (each.stack) each.stack = this.#hide(each.stack);
-    }
-    throw error;
+    throw hideInError(error, this.#hide);
   }
 }

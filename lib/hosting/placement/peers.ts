@@ -16,9 +16,8 @@ import {
   routerCallee,
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
-import { ownerNeeds } from "../../net/access/owner_methods.ts";
 import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
-import { type Callee, ChannelPool } from "../../net/channel_pool.ts";
+import { ChannelPool } from "../../net/channel_pool.ts";
 import { askMs } from "./limits.ts";
 import { SpareConnections } from "./spare_connections.ts";
 
@@ -80,7 +79,7 @@ export class Peers {
       Asking,
   ): Promise<Response> {
     const answer = await (channels ?? this.#spares).call(
-      this.#calleeOf(this.#urlOf(nodeId, includeExpired), method),
+      routerCallee(this.#place, this.#urlOf(nodeId, includeExpired)),
       rawMethod(method),
       method.request.encode(request),
       { signal, timeoutMs },
@@ -96,7 +95,7 @@ export class Peers {
   ): AsyncGenerator<Response> {
     await using channels = this.newChannels();
     const answers = channels.stream(
-      this.#calleeOf(this.#urlOf(nodeId), method),
+      routerCallee(this.#place, this.#urlOf(nodeId)),
       rawMethod(method),
       method.request.encode(request),
       AbortSignal.any([signal, this.#closing.signal]),
@@ -112,11 +111,6 @@ export class Peers {
   close(): Promise<void> {
     this.#closing.abort();
     return this.#spares.close();
-  }
-
-  #calleeOf(url: string, { path }: { readonly path: string }): Callee {
-    const needsProof = ownerNeeds.get(path) === "always";
-    return needsProof ? routerCallee(this.#place, url) : url;
   }
 
   #urlOf(nodeId: number, includeExpired = false): string {

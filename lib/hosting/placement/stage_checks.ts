@@ -9,7 +9,11 @@ import {
 import type { SourceTables, StageName } from "../../connector/contract.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import { type AddressStage, addressStages } from "../../plan/address_checks.ts";
+import {
+  type AddressStage,
+  type ServiceStage,
+  serviceStages,
+} from "../../plan/address_checks.ts";
 import { ownSinks } from "../../plan/edge_checks.ts";
 import {
   holdsPort,
@@ -26,6 +30,7 @@ import { runStep } from "../stages/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
 import { withRelated } from "../../base/related.ts";
 import { lackOf, presenceOf } from "./stage_needs.ts";
+import { configValues } from "../stages/secrets.ts";
 
 /** These errors last until someone changes the pipeline, the router's flags or the server. */
 const refusals: ReadonlySet<Code> = new Set([
@@ -46,7 +51,7 @@ export function checkStages(
   host: ConnectorHost,
 ): Promise<StageCheck[]> {
   return Promise.all(
-    [...hostedStages(plan), ...addressStages(plan)]
+    [...hostedStages(plan), ...serviceStages(plan)]
       .filter(({ stageId }) =>
         host.local ||
         isNamedFor(placingOf(plan, stageId, host.peers?.history), host.nodeId)
@@ -70,19 +75,20 @@ export async function tablesFor(
 async function checkStage(
   plan: Plan,
   before: Plan | undefined,
-  stage: HostedStage | AddressStage,
+  stage: HostedStage | ServiceStage,
   host: ConnectorHost,
 ): Promise<StageCheck> {
   const { stageId } = stage;
   const inCluster = (host.peers?.members.length ?? 0) > 1;
-  // No router can pass the calls to an address on to another one.
-  const lack =
-    inCluster && stage.kind !== "address" && await lackOf(stage, host) || "";
+  // No router can pass the calls to a service on to another one.
+  const isService = stage.kind === "address" || stage.kind === "config";
+  const lack = inCluster && !isService && await lackOf(stage, host) || "";
   const check = { stageId, lack, fault: "", warnings: [], presence: 0 };
   if (lack) return check;
   try {
-    if (stage.kind === "address") {
-      await checkAddress(stage, host);
+    if (isService) {
+      await configValues(stage.config ?? {}, host.grants);
+      if (stage.kind === "address") await checkAddress(stage, host);
       return check;
     }
     if (stage.kind === "function") {

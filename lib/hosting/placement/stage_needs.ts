@@ -7,11 +7,8 @@ import type { HostedStage } from "../../plan/hosted_stages.ts";
 import { type Placing, Presence } from "../../plan/placement.ts";
 import { requireGranted } from "../stages/default_grants.ts";
 import { runStep } from "../stages/hosted_connector.ts";
-import {
-  type ConnectorHost,
-  type ConnectorStage,
-  requireAllowed,
-} from "../stages/remote_driver.ts";
+import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
+import { requireAllowed } from "../stages/require_allowed.ts";
 import { resolveConnector } from "../stages/secrets.ts";
 
 /** By connector and role. A library that has loaded once is not tried again. */

@@ -54,8 +54,11 @@ export interface Tenant {
 type WorkerNeeds = Pick<Spec<unknown>, "oneWorker" | "startsProcesses">;
 
 /** The group of a stage, until a crash gives it another one. */
-export function groupOf({ name, role }: ConnectorRole): string {
-  return `${name} ${role}`;
+export function groupOf(
+  { name, role }: ConnectorRole,
+  { oneWorker }: WorkerNeeds = {},
+): string {
+  return oneWorker ? name : `${name} ${role}`;
 }
 
 export class ConnectorWorkers {
@@ -120,7 +123,7 @@ export class ConnectorWorkers {
   /** Starts the Worker for a stage that comes later, so that it loads the driver meanwhile. */
   prepare(driver: DriverName, needs: WorkerNeeds): void {
     if (missingCode().length > 0) return;
-    this.choose(groupOf(driver), needs).preload(driver);
+    this.choose(groupOf(driver, needs), needs).preload(driver);
   }
 
   /** Ends each Worker as soon as it has no stage. */

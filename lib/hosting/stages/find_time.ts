@@ -1,4 +1,5 @@
 /** Asks the connector of a source for its cursors at a time. */
+import type { ResetSourceToTimeRequest } from "../../../proto/messages/checkpoint.ts";
 import { readTimestamp, writeTimestamp } from "../../../proto/time_text.ts";
 import { systemClock } from "../../base/clock.ts";
 import {
@@ -19,19 +20,20 @@ import { placedStep } from "../placement/placed_step.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { cursorPartitions, storedCursor } from "./start_cursors.ts";
 import { shellWord } from "../../base/option_words.ts";
+import { keepsSettled } from "../../plan/rewind_checks.ts";
 
 export interface FoundTime {
   /** By partition. */
-  readonly cursors: readonly string[];
-  readonly warnings: readonly string[];
+  readonly cursors: ReadonlyMap<number, string>;
+  /** What the connector says about this time. */
+  readonly warning: string | undefined;
 }
 
 /** Throws unless the source is a connector that knows times. */
 export async function findTime(
   host: ConnectorHost | undefined,
   state: State,
-  sourceId: string,
-  time: string,
+  { sourceId, partition, time }: ResetSourceToTimeRequest,
 ): Promise<FoundTime> {
   const ms = startMsOf(time);
   if (ms === undefined) throw invalidArgument("time", startTimeRule, time);
@@ -50,10 +52,10 @@ export async function findTime(
     );
   }
   const { plan, stage } = source;
-  if (stage.stageId.endsWith(readerSuffix)) {
+  if (stage.stageId.endsWith(readerSuffix) && !keepsSettled(plan)) {
     throw refusal(
       Code.FailedPrecondition,
-      "a buffer deletes the records that were delivered. Reset the source before it",
+      'a buffer without "keep" deletes the records that were delivered. Reset the source before it',
     );
   }
   const stored = cursorPartitions(state, sourceId).map((
@@ -72,15 +74,25 @@ export async function findTime(
       } source cannot find its records by time. To read all again, use --to earliest`,
     );
   }
-  const warnings = [
-    found.warning,
-    futureWarning(time, ms),
-    bufferWarning(plan),
-  ];
-  return {
-    cursors: found.cursors,
-    warnings: warnings.filter((each) => each !== undefined),
-  };
+  const { length } = found.cursors;
+  if (partition !== undefined && partition >= length) {
+    const rule = `must be a partition of "${sourceId}", from 0 to ${
+      length - 1
+    }`;
+    throw invalidArgument("partition", rule, partition);
+  }
+  const cursors = found.cursors.entries()
+    .filter(([each]) => each === (partition ?? each));
+  return { cursors: new Map(cursors), warning: found.warning };
+}
+
+/** The warnings for a reset that moves a source to a valid time, and may skip records. */
+export function moveWarnings(
+  state: State,
+  { sourceId, time }: ResetSourceToTimeRequest,
+): readonly (string | undefined)[] {
+  const source = connectorOf(state, sourceId);
+  return [futureWarning(time), source && bufferWarning(source.plan)];
 }
 
 /** The time at which a source without a cursor starts, if its options name one. */
@@ -106,8 +118,8 @@ export function connectorOf(
   }
 }
 
-function futureWarning(time: string, ms: number): string | undefined {
-  if (ms <= systemClock.nowMs()) return undefined;
+function futureWarning(time: string): string | undefined {
+  if (startMsOf(time)! <= systemClock.nowMs()) return undefined;
   return `${time} is in the future. The source skips its unread records, and reads each new one without waiting for that time`;
 }
 

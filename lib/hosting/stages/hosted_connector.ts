@@ -5,6 +5,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
+import { inTime } from "../../base/pause.ts";
 import { systemRandom } from "../../base/random.ts";
 import { backoffMs } from "../../base/retry.ts";
 import { resolveRetryPolicy } from "../../base/retry_option.ts";
@@ -32,11 +33,12 @@ import {
 import { areSameSecrets, resolveConnector } from "./secrets.ts";
 import { connectorTimeout } from "../worker/source_watch.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
+import { requireAllowed } from "./require_allowed.ts";
 
 const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
 
 export class HostedConnector {
-  readonly #stage: ConnectorStage;
+  #stage: ConnectorStage;
   readonly #host: ConnectorHost;
   /** A promise while the driver starts. */
   #driver: RemoteDriver | Promise<RemoteDriver> | undefined;
@@ -142,6 +144,16 @@ export class HostedConnector {
     return await driver.renew((await this.#resolved()).secrets, signal);
   }
 
+  /** Gives a listener its edited stage. If that fails, or the port is not open, the driver ends, so that no request meets the old options. */
+  async edit(edited: ConnectorStage): Promise<void> {
+    this.#stage = edited;
+    const driver = await Promise.resolve(this.#driver).catch(() => {});
+    if (!driver) return;
+    // After an error, the next start meets it too, and reports it.
+    const isEdited = this.#editOpenPort(driver).catch(() => false);
+    if (!await inTime(connectorStepMs, isEdited)) await this.#drop(driver);
+  }
+
   /** Idempotent. */
   async close(): Promise<void> {
     const error = new ConveyorError(
@@ -179,6 +191,14 @@ export class HostedConnector {
     }
   }
 
+  async #editOpenPort(driver: RemoteDriver): Promise<boolean> {
+    if (await driver.call("portState", undefined) !== "open") return false;
+    const { stage, secrets } = await this.#resolved();
+    requireAllowed(stage, secrets, this.#host);
+    await driver.edit(stage, secrets);
+    return true;
+  }
+
   #resolved(): ReturnType<typeof resolveConnector<ConnectorStage>> {
     return resolveConnector(this.#stage, this.#host.grants);
   }
@@ -203,6 +223,10 @@ export class HostedConnector {
     if (asConveyorError(error).code === Code.Canceled) return;
     const { secrets: now } = await this.#resolved().catch(() => driver);
     if (areSameSecrets(now, driver.secrets)) return;
+    await this.#drop(driver);
+  }
+
+  async #drop(driver: RemoteDriver): Promise<void> {
     await driver.close();
     if (this.#driver === driver) this.#driver = undefined;
   }

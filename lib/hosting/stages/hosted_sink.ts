@@ -33,12 +33,14 @@ const unlimited = { timeoutMs: undefined };
 export class HostedSink {
   readonly #connector: HostedConnector;
   readonly #isLookup: boolean;
+  readonly #noteWrite: () => void;
   #requests = 0;
   #cancelFree: (() => void) | undefined;
 
   constructor(stage: ConnectorStage, host: ConnectorHost) {
     this.#connector = new HostedConnector(stage, host);
     this.#isLookup = stage.role === "lookup";
+    this.#noteWrite = () => host.written?.note(stage);
   }
 
   async call(bytes: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
@@ -66,6 +68,7 @@ export class HostedSink {
         write: { id: request.id, lostAnswer, progressed },
       });
       if (answer.bytes) this.#reuse(answer.bytes);
+      if (!answer.response && limits.records) this.#noteWrite();
       return answer.response ?? written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);

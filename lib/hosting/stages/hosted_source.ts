@@ -18,7 +18,6 @@ import { log } from "../../base/log.ts";
 import { inTime, pause } from "../../base/pause.ts";
 import { Rounds } from "../../base/rounds.ts";
 import { onBeat } from "../../base/scheduler.ts";
-import type { StageName } from "../../connector/contract.ts";
 import type { Lag } from "../../connector/lag.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
@@ -31,7 +30,7 @@ import {
   listenerRenewalMs,
   partitionsLookMs,
 } from "../limits.ts";
-import type { SourceState } from "../worker/worker_calls.ts";
+import type { PortState, SourceState } from "../worker/worker_calls.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import { referencesIn } from "../../connector/references/secret_references.ts";
@@ -45,7 +44,7 @@ export interface SourceHost extends ConnectorHost {
 const renewals = new Rounds(listenerLookMs);
 
 export class HostedSource implements LocalSource {
-  readonly stage: StageName;
+  stage: ConnectorStage;
   readonly sourceId: string;
   readonly url: string;
   readonly messageBytesMax: number;
@@ -59,7 +58,9 @@ export class HostedSource implements LocalSource {
   #failure: ConveyorError | undefined;
   /** Why a listener keeps old secrets. */
   #oldSecrets: ConveyorError | undefined;
-  readonly #hasSecrets: boolean;
+  #followsSecrets = false;
+  /** Edits and renewals of a listener run one after the other. */
+  #changes: Promise<unknown> = Promise.resolve();
   readonly #connector: HostedConnector;
   readonly #closing = new AbortController();
   readonly #pulls: Set<Promise<void>> = new Set();
@@ -74,7 +75,6 @@ export class HostedSource implements LocalSource {
     this.url = `connector:${stage.name}`;
     this.messageBytesMax = host.messageBytesMax;
     this.read = connector.read;
-    this.#hasSecrets = referencesIn(stage.options).length > 0;
     void this.#followState(host);
   }
 
@@ -107,11 +107,29 @@ export class HostedSource implements LocalSource {
     return this.#connector.call("lag", { sourceId, partitions }, call);
   }
 
-  /** Asks the senders to a port to connect again. A driver that fails has no senders. */
-  dismissSenders(): void {
-    if (this.partitions !== "local") return;
+  /** Takes the edited stage of a source whose port can stay open. */
+  edit(stage: ConnectorStage): void {
+    this.stage = stage;
+    void this.#inTurn(() => this.#connector.edit(stage));
+    void this.#followSecrets();
+  }
+
+  /** The state of the port after the edits so far. */
+  async portState(): Promise<PortState> {
+    await this.#changes;
     const call = { signal: this.#closing.signal, timeoutMs: undefined };
-    this.#connector.call("dismissSenders", undefined, call).catch(() => {});
+    return await this.#connector.call("portState", undefined, call)
+      .catch(() => "failed" as const);
+  }
+
+  /** Asks the senders to a port to connect again. */
+  dismissSenders(): void {
+    this.#tellPort("dismissSenders");
+  }
+
+  /** Lets a port refuse its senders until the next ack. */
+  refuseSenders(): void {
+    this.#tellPort("refuseSenders");
   }
 
   /** Waits for the last acks of the pulls, then stops the connector. Idempotent. */
@@ -119,6 +137,13 @@ export class HostedSource implements LocalSource {
     this.#closing.abort();
     await Promise.all(this.#pulls);
     await this.#connector.close();
+  }
+
+  /** A driver that fails has no senders. */
+  #tellPort(name: "dismissSenders" | "refuseSenders"): void {
+    if (this.partitions !== "local") return;
+    const call = { signal: this.#closing.signal, timeoutMs: undefined };
+    this.#connector.call(name, undefined, call).catch(() => {});
   }
 
   /** The router asks only at the start of a driver, and after a failure. */
@@ -151,11 +176,20 @@ export class HostedSource implements LocalSource {
     if (sharing === this.partitions) return;
     this.partitions = sharing;
     host.pullsChanged();
-    if (sharing === "local" && this.#hasSecrets) void this.#followSecrets();
+    void this.#followSecrets();
+  }
+
+  #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+    const result = this.#changes.then(change);
+    this.#changes = result.catch(() => {});
+    return result;
   }
 
   /** No call of a listener fails for an old secret, so the router reads the secrets again and again. */
   async #followSecrets(): Promise<void> {
+    if (this.#followsSecrets || this.partitions !== "local") return;
+    if (referencesIn(this.stage.options).length === 0) return;
+    this.#followsSecrets = true;
     const { signal } = this.#closing;
     while (!signal.aborted) {
       this.#oldSecrets = troubleOf(await this.#renew());
@@ -169,7 +203,7 @@ export class HostedSource implements LocalSource {
     const { signal } = this.#closing;
     const stage = this.sourceId;
     try {
-      const renewed = this.#connector.renew(signal);
+      const renewed = this.#inTurn(() => this.#connector.renew(signal));
       if (await inTime(listenerRenewalMs, renewed)) {
         log.info("Secrets renewed", { stage });
       }

@@ -1,10 +1,15 @@
 /**
  * The connectors and functions that run on this router. Sources run while their pipeline is enabled.
  * Sinks and functions start with their first call, except for a sink that works between its writes.
- * An update keeps the connectors that it does not change.
+ * An update keeps the connectors that it does not change, and the ports whose addresses it does not change.
  * Each version has its own processes for functions, as records that start again must not meet old variables.
  */
-import { Code, UnansweredError } from "../../base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  type ConveyorError,
+  UnansweredError,
+} from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
@@ -14,6 +19,7 @@ import type {
   InstanceRequest,
   ServiceInstance,
 } from "../../records/flow/ports.ts";
+import { writerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import {
   changesOnlyPolicies,
   haveSamePolicies,
@@ -23,11 +29,14 @@ import type {
   CompiledPipeline,
   Effect,
   ServiceSelection,
+  SourceStage,
 } from "../../records/pipeline/types.ts";
 import { replacedStageIdleMs } from "../limits.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
 import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
+import type { ConnectorStage } from "./remote_driver.ts";
+import { haveSamePort, untilOpen } from "./source_ports.ts";
 
 export type CalledStage = Pick<
   InstanceRequest,
@@ -100,6 +109,7 @@ export class HostedStages {
     const keys = stages.flatMap(({ selector }) =>
       selector.hosted ? [keyOf(selector)] : []
     );
+    for (const source of sources) this.#keepPort(pipelineId, source);
     this.#keepOnly(pipelineId, new Set(keys));
     const { local, requests } = this.#host;
     requests?.keepOnly(pipelineId, sources.map(({ id }) => id));
@@ -123,6 +133,17 @@ export class HostedStages {
       called.worksBetweenWrites = true;
       (called.work as HostedSink).open();
     }
+  }
+
+  /** Waits until a source of a stored pipeline takes requests on this router. Resolves with false if that takes too long. */
+  listens(stage: ConnectorStage): Promise<boolean> {
+    const { pipelineId, stageId, options } = stage;
+    return untilOpen(async () => {
+      if (this.#placement?.isElsewhere(pipelineId, stageId)) return "open";
+      const [, source] = this.#sourceAt(pipelineId, stageId) ?? [];
+      if (source?.stage.options !== options) return "closed";
+      return await source.portState();
+    });
   }
 
   /** Gives a sink an empty batch, for which it creates the targets that have got no record. `finish` must follow. */
@@ -222,10 +243,23 @@ export class HostedStages {
       const answer = await called.work.call(request, limits);
       releaseBytes(request);
       return answer;
+    } catch (error) {
+      if (isBufferFull(error)) this.#sourceBefore(stage)?.refuseSenders();
+      throw error;
     } finally {
       called.openCalls--;
       this.#stopIfReplaced(key);
     }
+  }
+
+  /** The source whose buffer a stage writes, if it is a connector. */
+  #sourceBefore(
+    { pipelineId, stageId }: CalledStage,
+  ): HostedSource | undefined {
+    return this.#sources.values().find(({ stage }) =>
+      stage.pipelineId === pipelineId &&
+      stage.stageId + writerSuffix === stageId
+    );
   }
 
   #start(
@@ -241,6 +275,29 @@ export class HostedStages {
     const called = { work, pipelineId, stageId, openCalls: 0 };
     this.#called.set(key, called);
     return called;
+  }
+
+  /** A source that keeps its port runs on under the key of its edited stage. */
+  #keepPort(pipelineId: string, { id: stageId, selector }: SourceStage): void {
+    const { hosted } = selector;
+    if (hosted?.kind !== "connector" || this.#sources.has(keyOf(selector))) {
+      return;
+    }
+    const [key, source] = this.#sourceAt(pipelineId, stageId) ?? [];
+    if (!source || !haveSamePort(source.stage, hosted)) return;
+    this.#sources.delete(key!);
+    this.#sources.set(keyOf(selector), source);
+    source.edit({ ...hosted, pipelineId, stageId });
+  }
+
+  #sourceAt(
+    pipelineId: string,
+    stageId: string,
+  ): readonly [key: string, source: HostedSource] | undefined {
+    for (const key of this.#present.get(pipelineId) ?? []) {
+      const source = this.#sources.get(key);
+      if (source?.stage.stageId === stageId) return [key, source];
+    }
   }
 
   #keepOnly(pipelineId: string, keys: ReadonlySet<string>): void {
@@ -277,6 +334,11 @@ export class HostedStages {
   }
 }
 
+function isBufferFull(error: unknown): boolean {
+  const { cause } = asConveyorError(error);
+  return (cause as ConveyorError | undefined)?.problem?.kind === "buffer_full";
+}
+
 /** Each version of a pipeline has its own selectors. */
 const functionKeys: WeakMap<ServiceSelection, string> = new WeakMap();
 
@@ -289,7 +351,7 @@ function keepProcesses(
     const { selector, onError, index } = stage;
     if (selector.hosted?.kind !== "function") continue;
     const old = before.stages[index]!;
-    const isKept = selector.hosted.secrets
+    const isKept = selector.hosted.secrets || selector.hosted.config
       ? haveSamePolicies(old, stage)
       : selector.hosted.network || old.onError === onError;
     if (isKept) functionKeys.set(selector, keyOf(old.selector));

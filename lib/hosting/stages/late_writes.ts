@@ -55,7 +55,11 @@ function placeOf(state: State, { sourceId, partition }: Share): Place {
   const isUsable = saved?.epoch === epoch && canReread(state, sourceId) &&
     new TextEncoder().encode(JSON.stringify(saved.cursor)).length <=
       rereadCursorBytesMax;
-  return { cursor: isUsable ? saved.cursor : undefined, epoch };
+  return {
+    cursor: isUsable ? saved.cursor : undefined,
+    // A rewind counts as a reset, because the cursor of an earlier doubt can lie ahead.
+    epoch: epoch + (saved?.epoch === epoch ? saved.rewind?.id ?? 0 : 0),
+  };
 }
 
 /** True for a connector whose reads change nothing but their cursor. */

@@ -20,6 +20,7 @@ import {
   sinksBehind,
 } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { resetSuffix } from "../../plan/rewind_checks.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import { placedStep } from "../placement/placed_step.ts";
 import { typeRules } from "./type_rules.ts";
@@ -88,6 +89,7 @@ export function storedSinksBehind(
     takeBlocks,
     writeText: feedsOnlyText(plan, stageId),
     replaceRows,
+    resetSuffix: resetSuffix(plan),
     needWholeRows: needsWholeRows(plan, stageId) ||
       readsPayloads(plan, stageId),
   };

@@ -16,12 +16,6 @@ interface OmissionKind {
 }
 
 export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
-  compressed_file: {
-    endsWith: "driver",
-    text: "The source skips a compressed file, whose lines it has not read",
-    nextStep:
-      'Replace the file by its unpacked form, under a name that matches "path". If you do not need its lines, name it in "exclude"',
-  },
   lost_buffer: {
     endsWith: "time",
     text:
@@ -37,6 +31,7 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
     nextStep:
       'To send all rows again, run "conveyor offsets reset PIPELINE/STAGE --to earliest --yes". If you do not need these values, disable and enable the pipeline',
   },
+  // No driver notes this kind, but a cluster can have stored it.
   protobuf_field: {
     endsWith: "progress",
     text:
@@ -63,7 +58,7 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
   },
   unpublished_tables: {
     endsWith: "driver",
-    text: 'The source reads no changes of some tables that "tables" matches',
+    text: 'The source reads no changes of some tables that belong to "tables"',
     nextStep:
       'Mend each table as the log says, usually with a primary key. If you do not need its changes, name it in "exclude"',
   },

@@ -49,13 +49,20 @@ interface Watched {
 export class Omissions {
   readonly #clock: Clock;
   readonly #notes: VersionNotes<readonly Stored[]>;
+  readonly #resetSuffixOf: (stage: StageName) => string;
   /** By driver, because the old and the new driver of an edited stage run side by side for a moment. */
   readonly #ofDrivers = new Map<object, Map<string, Finding>>();
   /** The stages that have omissions, by `hostedName`. */
   readonly #watched = new Map<string, Watched>();
   #searchMs = -Infinity;
 
-  constructor(clock: Clock, notes: VersionNotes<readonly Stored[]>) {
+  /** `resetSuffixOf` gives the ending that an advised reset adds to the id of a stage. */
+  constructor(
+    clock: Clock,
+    notes: VersionNotes<readonly Stored[]>,
+    resetSuffixOf: (stage: StageName) => string = () => "",
+  ) {
+    this.#resetSuffixOf = resetSuffixOf;
     this.#clock = clock;
     this.#notes = notes;
   }
@@ -121,7 +128,8 @@ export class Omissions {
       for (const each of open) {
         // A later version can store further kinds.
         if (each.kind in omissionKinds) {
-          yield findingOf(stage, each.kind, each.detail);
+          const suffix = this.#resetSuffixOf(stage);
+          yield findingOf(stage, each.kind, each.detail, suffix);
         }
       }
     }
@@ -194,6 +202,7 @@ function findingOf(
   { pipelineId: pipeline, stageId: stage }: StageName,
   subject: Omission["kind"],
   detail: string,
+  resetSuffix = "",
 ): Finding {
   const { text, nextStep } = omissionKinds[subject];
   return {
@@ -203,6 +212,6 @@ function findingOf(
     subject,
     detail,
     text,
-    nextStep,
+    nextStep: nextStep.replace("reset PIPELINE/STAGE", `$&${resetSuffix}`),
   };
 }

@@ -16,7 +16,6 @@ import {
   definitionOf,
   specOf,
 } from "../../builtin/connectors.ts";
-import { resolvedOptions } from "../../builtin/connector_options.ts";
 import type {
   MirrorFeed,
   StageMemory,
@@ -27,7 +26,7 @@ import {
   advanceCursor,
   type CursorStore,
 } from "../../connector/cursor/cursor_store.ts";
-import type { Facts, KeyOrigins, SinksBehind } from "../../connector/facts.ts";
+import type { KeyOrigins, SinksBehind } from "../../connector/facts.ts";
 import { Link } from "../worker/link.ts";
 import type {
   DriverCalls,
@@ -41,7 +40,7 @@ import type { TableRows } from "../../connector/snapshot.ts";
 import type { CheckedFunctions } from "../../function/checked_functions.ts";
 import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import { reportName, waitsName } from "../../mirror/copy_report.ts";
+import { hiddenMemory } from "../../mirror/copy_report.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
 import type {
   LocalRead,
@@ -60,9 +59,11 @@ import {
 import type { Grants } from "./grants.ts";
 import type { Omissions } from "./omissions.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
+import { requireAllowed } from "./require_allowed.ts";
 import { SourceAcks } from "./source_acks.ts";
 import type { SourceRequests } from "./source_requests.ts";
 import type { ValueCounts } from "./value_counts.ts";
+import type { WrittenTargets } from "./written_targets.ts";
 import { withAdviceByPhrase } from "../../base/advice.ts";
 import { writtenKeys } from "../../plan/hidden_secrets.ts";
 import { areSameSecrets } from "./secrets.ts";
@@ -70,6 +71,7 @@ import { areSameSecrets } from "./secrets.ts";
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly nodeId: number;
+  readonly dataDir?: string;
   readonly grants: Grants;
   readonly cursors: CursorStore;
   readonly gaps: ReplicatedGaps;
@@ -77,6 +79,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly feedOf?: (stage: StageName) => MirrorFeed;
   readonly sinksBehind?: (stage: StageName) => SinksBehind;
   readonly keyOrigins?: (stage: StageName) => KeyOrigins | undefined;
+  readonly written?: WrittenTargets;
   /** The routers that have the files of a stored stage. */
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
   readonly workers: ConnectorWorkers;
@@ -114,9 +117,10 @@ export interface OpenWrite {
 
 export class RemoteDriver implements Tenant {
   /** The secrets with which the driver has started. */
-  readonly secrets: Secrets;
+  secrets: Secrets;
   /** The secrets that a listener uses. Undefined after a renewal that may have changed only some. */
   #renewed: Secrets | undefined;
+  #writtenKeys: ReturnType<typeof writtenKeys>;
   #hide: (text: string) => string;
   /** By the id of the request. */
   readonly openWrites: PassingMap<number, OpenWrite> = new PassingMap();
@@ -153,7 +157,8 @@ export class RemoteDriver implements Tenant {
   ) {
     const { nodeId, grants, cursors, gaps, memoryOf, workers, values } = host;
     const name = hostedName(stage.pipelineId, stage.stageId);
-    this.#hide = secretHider([...secrets, ...writtenKeys(stage)]);
+    this.#writtenKeys = writtenKeys(stage);
+    this.#hide = secretHider([...secrets, ...this.#writtenKeys]);
     const hide = (text: string) => this.#hide(text);
     const { explanations } = connectorNamed(stage.name) ?? {};
     // The error for an invalid record can quote that record in any form.
@@ -176,7 +181,8 @@ export class RemoteDriver implements Tenant {
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
-      onCrash(this.#end(`${who} crashed: ${crash.reason}`, crash), crash);
+      const shown = { ...crash, reason: hide(crash.reason) };
+      onCrash(this.#end(`${who} crashed: ${shown.reason}`, shown), shown);
     };
     // After a crash `group` splits the stages, which these must not be.
     const { startsProcesses } = stage;
@@ -185,7 +191,7 @@ export class RemoteDriver implements Tenant {
       ...startsProcesses && { startsProcesses },
     };
     this.#worker = workers.choose(
-      spec.oneWorker ? groupOf(stage) : group,
+      spec.oneWorker ? groupOf(stage, spec) : group,
       spec,
       this.pool,
     );
@@ -259,18 +265,14 @@ export class RemoteDriver implements Tenant {
       changedText: ({ name, known }, signal) =>
         memory.changed(name, known, signal),
       saveText: ({ name, text }) =>
-        memory.save(
-          name,
-          name === reportName || name === waitsName
-            ? hiddenReport(text, hide)
-            : text,
-        ),
+        memory.save(name, hiddenMemory(name, text, hide)),
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
       typeRules: () => host.feedOf!(stage).typeRules(),
       sinksBehind: () => host.sinksBehind!(stage),
       keyOrigins: () => host.keyOrigins!(stage),
+      newTableRefusal: () => host.written?.refusal(stage),
       admit: (batches) => {
         this.#acks.release();
         return this.#admit(batches);
@@ -280,7 +282,8 @@ export class RemoteDriver implements Tenant {
         this.#offered = this.#admit(batches).catch(() => {});
       },
     });
-    const paths = { dirs: grants.dirs, privatePaths: grants.privatePaths };
+    const { dirs, privatePaths } = grants;
+    const paths = { dirs, privatePaths, dataDir: host.dataDir };
     const folder = definitionOf(stage.name)!.name;
     const run = host.local &&
       { runId: host.local.run.id, optionStyle: optionStyle() };
@@ -290,6 +293,7 @@ export class RemoteDriver implements Tenant {
       folder,
       nodeId,
       secrets,
+      writtenKeys: this.#writtenKeys,
       ...paths,
       ...run,
       backlog,
@@ -301,7 +305,7 @@ export class RemoteDriver implements Tenant {
       .catch((error) => {
         // A Worker remembers a failed import, so only a new one can try again.
         this.#worker.retire();
-        const reason = `cannot load it: ${hide(error.message)}`;
+        const reason = `cannot load it: ${error.message}`;
         const problem = { kind: "not_loaded" } as const;
         this.crashed({ reason, group, isShared: false, problem });
       });
@@ -355,11 +359,27 @@ export class RemoteDriver implements Tenant {
   /** Gives a listener these secrets. Resolves with false if it has them already. */
   async renew(secrets: Secrets, signal: AbortSignal): Promise<boolean> {
     if (this.#renewed && areSameSecrets(secrets, this.#renewed)) return false;
-    this.#hide = secretHider([...this.secrets, ...secrets]);
+    this.#hide = secretHider([
+      ...this.secrets,
+      ...secrets,
+      ...this.#writtenKeys,
+    ]);
     this.#renewed = undefined;
     await this.call("renew", secrets, signal);
     this.#renewed = secrets;
     return true;
+  }
+
+  /** Gives a listener the options of its edited stage. The caller has checked their grants. */
+  async edit(stage: ConnectorStage, secrets: Secrets): Promise<void> {
+    const keys = writtenKeys(stage);
+    this.#writtenKeys = keys;
+    this.#hide = secretHider([...this.secrets, ...secrets, ...keys]);
+    this.secrets = secrets;
+    this.#renewed = secrets;
+    this.#omissions?.remove(this);
+    const { options } = stage;
+    await this.call("edit", { options, secrets, writtenKeys: keys });
   }
 
   endIfBlocked(): Promise<void> {
@@ -412,35 +432,4 @@ export class RemoteDriver implements Tenant {
       problem: problem && withoutSecrets(problem, explain),
     });
   }
-}
-
-/** The status shows a report, which can quote the error of a server. */
-function hiddenReport(text: string, hide: (text: string) => string): string {
-  return JSON.stringify(
-    JSON.parse(text, (key, value) => key === "waitsFor" ? hide(value) : value),
-  );
-}
-
-/** Returns the facts of the stage. Throws if its options are invalid, or need something that is not granted. */
-export function requireAllowed(
-  stage: ConnectorStage,
-  secrets: Secrets,
-  { grants, local }: ConnectorHost,
-): Facts {
-  const options = resolvedOptions(stage, secrets);
-  const facts = specOf(stage)!.facts(options, stage), { uses, table } = facts;
-  if (table?.isReplaced && local?.reads !== stage.pipelineId) {
-    throw new ConveyorError(
-      Code.FailedPrecondition,
-      `"${
-        table.isNew ? "require_empty" : "replace"
-      }" needs the end of the input, which only "conveyor once" has. Run the pipeline with that command, or ${
-        table.kind ? "remove the option" : "use on_conflict: update"
-      }`,
-    );
-  }
-  const { hosts = [], paths = [] } = uses ?? {};
-  for (const host of hosts) grants.requireHost(host);
-  for (const path of paths) grants.requirePath(path);
-  return facts;
 }

@@ -1,6 +1,6 @@
 /** The cursors of hosted sources, in the replicated state. */
 import { withTimeout } from "../../base/pause.ts";
-import { wordsOf } from "../../builtin/connectors.ts";
+import { placesOf, wordsOf } from "../../builtin/connectors.ts";
 import {
   checkpointOf,
   type CursorStore,
@@ -11,7 +11,19 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { cursorSources } from "../../plan/cursor_checks.ts";
 import type { Plan } from "../../plan/plan.ts";
-import { cursorPartitions, storedCursor } from "./start_cursors.ts";
+import {
+  cursorPartitions,
+  presentCursor,
+  storedCursor,
+} from "./start_cursors.ts";
+import { openLegs, sinksOf } from "../../connector/cursor/rewind.ts";
+import { shownIds } from "../../plan/shown_ids.ts";
+import {
+  readerSuffix,
+  sourceIdsOf,
+  writerSuffix,
+} from "../../records/pipeline/buffer_stages.ts";
+import type { StageName } from "../../connector/contract.ts";
 
 export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   // The cursors of one message share a read. It starts after their questions, so it sees all earlier saves.
@@ -59,29 +71,59 @@ export async function resumedSources(
   return ids;
 }
 
+/** For the writer of a buffer with `keep`: the cursors of its reader, by partition. A missing one is empty. */
+export async function keptCursors(
+  { reading: { buffer } }: Plan,
+  { pipelineId, stageId }: StageName,
+  cursors: CursorStore,
+): Promise<readonly string[] | undefined> {
+  if (!buffer?.keep || !stageId.endsWith(writerSuffix)) return undefined;
+  const readerId = stageId.slice(0, -writerSuffix.length) + readerSuffix;
+  const sourceId = hostedName(pipelineId, readerId);
+  const all = await Promise.all(Array.from(
+    { length: buffer.partitions },
+    (_, partition) => cursors.load(sourceId, partition),
+  ));
+  return all.map((saved) => saved?.cursor ?? "");
+}
+
 /** True if a partition of the source goes on from a cursor. */
 export function hasCursor(
   state: Pick<State, "checkpoints" | "position">,
   sourceId: string,
 ): boolean {
-  return cursorPartitions(state, sourceId).some((partition) => {
-    const saved = storedCursor(state, sourceId, partition);
-    const { epoch = 0 } = state.position(sourceId, partition) ?? {};
-    return saved?.epoch === epoch && saved.cursor;
-  });
+  return cursorPartitions(state, sourceId)
+    .some((partition) => presentCursor(state, sourceId, partition));
 }
 
 /** Where each partition of a source resumes, in words. A partition that was reset to its beginning has none. */
 export function cursorsInWords(
-  state: Pick<State, "checkpoints" | "position">,
+  state: Pick<State, "checkpoints" | "position" | "pipelines">,
   sourceId: string,
 ): Map<number, string> {
   const found = new Map<number, string>();
+  const ids = shownIds(state.pipelines, sourceId.replace(/\/[^/]*$/, ""));
   for (const partition of cursorPartitions(state, sourceId)) {
-    const saved = storedCursor(state, sourceId, partition);
-    const { epoch = 0 } = state.position(sourceId, partition) ?? {};
-    const words = saved?.epoch === epoch && wordsOf(saved.cursor ?? "");
-    if (words) found.set(partition, words);
+    const saved = presentCursor(state, sourceId, partition);
+    const words = saved && wordsOf(saved.cursor);
+    if (!words) continue;
+    const sinks = sinksOf(openLegs(saved, placesOf))?.map(ids.stage);
+    const only = sinks?.length ? `, only for ${sinks.join(", ")} so far` : "";
+    found.set(partition, words + only);
   }
   return found;
+}
+
+/** The ids of the sinks that a reset has named, and that have not got all settled records yet. */
+export function rewoundSinks(
+  state: Pick<State, "checkpoints" | "position">,
+  { config, running }: Plan,
+): readonly string[] {
+  return [...sourceIdsOf(running.config)].flatMap((stageId) => {
+    const sourceId = hostedName(config.id, stageId);
+    return cursorPartitions(state, sourceId)
+      .flatMap((partition) => presentCursor(state, sourceId, partition) ?? [])
+      .flatMap((saved) => openLegs(saved, placesOf))
+      .flatMap(({ sinks = [] }) => sinks);
+  });
 }

@@ -1,4 +1,4 @@
-/** Reads the secrets that a connector or a function refers to, on the router that hosts it. */
+/** Reads the secrets that a connector, a function or a `config` refers to, on the router that hosts it. */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { specOf } from "../../builtin/connectors.ts";
 import type { NamedConnector } from "../../connector/defined_options.ts";
@@ -13,6 +13,11 @@ import type { FunctionSecrets } from "../../function/sandbox/protocol.ts";
 import { secretBytesMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
 import { requireDrivers } from "./require_drivers.ts";
+import {
+  type ConfigPieces,
+  type ConfigValues,
+  joinedConfig,
+} from "../../records/pipeline/config_references.ts";
 
 /** A connector with the values of its numbers, and the secrets of its texts. */
 export async function resolveConnector<Connector extends NamedConnector>(
@@ -46,6 +51,18 @@ export async function functionSecrets(
   const values = await readSecrets(json, grants);
   return {
     secrets: withSecrets(json, values) as Record<string, string>,
+    hidden: [...values],
+  };
+}
+
+export async function configValues(
+  written: ConfigPieces,
+  grants: Grants,
+): Promise<ConfigValues> {
+  const json = JSON.stringify(written);
+  const values = await readSecrets(json, grants);
+  return {
+    config: joinedConfig(withSecrets(json, values) as ConfigPieces),
     hidden: [...values],
   };
 }

@@ -16,6 +16,7 @@ import {
   lagRestFactor,
   lagRestMsMax,
 } from "../limits.ts";
+import { fillMessage, fillMetrics } from "./buffer_fills.ts";
 import type { HostedSource } from "./hosted_source.ts";
 import type { StandingLags } from "./standing_lags.ts";
 
@@ -105,6 +106,7 @@ export class SourceLags {
         value: Number(lag!.ageMs) / 1_000,
       })),
     };
+    yield* fillMetrics(known, systemClock.nowMs());
   }
 
   /** Idempotent. A running measurement ends with its source. */
@@ -186,6 +188,7 @@ async function measure(
       })),
       error: "",
       ended: lag.ended ?? "",
+      ...lag.buffer && { buffer: fillMessage(lag.buffer) },
     };
     restMs = lagRestFactor * (nowMs - startMs);
   } catch (error) {

@@ -6,11 +6,8 @@ import type { PlannedStage } from "../../plan/reading.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import { unreadSettleMs, unreadStepMs } from "../limits.ts";
 import { placedStep } from "../placement/placed_step.ts";
-import {
-  type ConnectorHost,
-  type ConnectorStage,
-  requireAllowed,
-} from "./remote_driver.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
+import { requireAllowed } from "./require_allowed.ts";
 import { resolveConnector } from "./secrets.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 

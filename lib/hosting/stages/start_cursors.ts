@@ -18,6 +18,8 @@ import {
   type SavedCursor,
 } from "../../connector/cursor/cursor_store.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { rewindRequests, withRewinds } from "./rewind_requests.ts";
+import type { Progress } from "../../connector/cursor/rewind.ts";
 
 export type CursorState = Pick<State, "checkpoints" | "position">;
 
@@ -31,8 +33,32 @@ interface Start {
 
 const startCheckpointId = "conveyor/start";
 
-/** The saved cursor of a partition, or the start of its epoch if no read has saved one since. */
+/** Where the next read of a partition starts, unless the result has an earlier epoch. */
 export function storedCursor(
+  state: CursorState,
+  sourceId: string,
+  partition: number,
+): SavedCursor | undefined {
+  const saved = savedCursor(state, sourceId, partition);
+  return saved &&
+    withRewinds(saved, rewindRequests(state, sourceId), partition);
+}
+
+/** As `storedCursor`, but undefined if the partition starts at its beginning. */
+export function presentCursor(
+  state: CursorState,
+  sourceId: string,
+  partition: number,
+): SavedCursor & Progress | undefined {
+  const saved = storedCursor(state, sourceId, partition);
+  const { epoch = 0 } = state.position(sourceId, partition) ?? {};
+  return saved?.epoch === epoch && saved.cursor
+    ? { ...saved, cursor: saved.cursor }
+    : undefined;
+}
+
+/** The saved cursor of a partition, or the start of its epoch if no read has saved one since. */
+export function savedCursor(
   state: CursorState,
   sourceId: string,
   partition: number,

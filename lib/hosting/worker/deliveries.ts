@@ -41,10 +41,12 @@ export class Deliveries {
   /** The bytes of those batches, and of the one on its way to the flow. */
   #waitingBytes = 0;
   #onItsWay = { bytes: 0, records: 0 };
-  readonly #rest: Rest | undefined;
+  rest: Rest | undefined;
   /** The requests since the last batch left. A rest that collects only one has just delayed its sender. */
   #requests = 0;
   #isOpen: boolean;
+  /** Set while the buffer behind the source is full. */
+  #isRefusing = false;
   #wake: () => void = () => {};
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -55,7 +57,7 @@ export class Deliveries {
     backlog: Backlog = new Backlog(),
     rest?: Rest,
   ) {
-    this.#rest = rest;
+    this.rest = rest;
     this.#backlog = backlog;
     // With the time in µs, a restarted router does not use a number again.
     const time = BigInt(systemClock.nowMs()) * 1_000n;
@@ -64,9 +66,14 @@ export class Deliveries {
     signal.addEventListener("abort", () => this.#stop());
   }
 
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
   readonly deliver: Deliver = (records) => {
     if (!this.#isOpen) return Promise.reject(notTaken());
     if (records.length === 0) return Promise.resolve([]);
+    if (this.#isRefusing) return Promise.reject(bufferFull());
     if (
       this.#isAtBound ||
       !this.#backlog.fits(this.#waitingBytes, payloadBytes(records))
@@ -94,14 +101,14 @@ export class Deliveries {
     this.#bytes += delivery.bytes;
     this.#wait(delivery.bytes, records.length);
     this.#requests++;
-    if (isFull(batch)) this.#rest?.end();
+    if (isFull(batch)) this.rest?.end();
     return delivery.answer.promise;
   };
 
   /** Waits for records, and returns them with the number of the first. The earlier ones must be in the flow. Undefined at the end of the read. */
   async next(): Promise<{ batch: BatchBuilder; first: bigint } | undefined> {
     this.#arrived();
-    if (this.#rest) await this.#rest.over();
+    if (this.rest) await this.rest.over();
     while (this.#isOpen && this.#batches.length === 0) {
       if (this.#isAtBound) this.onWait(this.#unsettled.size);
       await new Promise<void>((resolve) => this.#wake = resolve);
@@ -111,7 +118,7 @@ export class Deliveries {
     const first = this.#first + BigInt(this.#sent);
     this.#sent += batch.count;
     this.#onItsWay = { bytes: batch.byteLength(), records: batch.count };
-    if (!isFull(batch)) this.#rest?.begin(this.#requests);
+    if (!isFull(batch)) this.rest?.begin(this.#requests);
     this.#requests = 0;
     return { batch, first };
   }
@@ -124,6 +131,7 @@ export class Deliveries {
         const delivery = this.#unsettled.get(offset + i);
         if (delivery === undefined) continue;
         this.#unsettled.delete(offset + i);
+        this.#isRefusing = false;
         if (reason) delivery.reasons.push(reason);
         if (--delivery.unsettled > 0) continue;
         this.#bytes -= delivery.bytes;
@@ -131,6 +139,13 @@ export class Deliveries {
       }
     }
     if (this.#isAtBound) this.#wake();
+  }
+
+  /** Fails the open deliveries, and new ones until the next ack. The records stay in the flow. */
+  refuseUntilAck(): void {
+    this.#isRefusing = this.#unsettled.size > 0;
+    const error = bufferFull();
+    for (const { answer } of this.#unsettled.values()) answer.reject(error);
   }
 
   /** Fails the open deliveries, because their acks will not arrive. */
@@ -169,7 +184,7 @@ export class Deliveries {
     }
     clearTimeout(this.#timer);
     this.#isOpen = false;
-    this.#rest?.end();
+    this.rest?.end();
     this.#wake();
   }
 }
@@ -182,6 +197,13 @@ export function notTaken(): ConveyorError {
   return new ConveyorError(
     Code.Unavailable,
     "The pipeline takes no records now: send them again later",
+  );
+}
+
+function bufferFull(): ConveyorError {
+  return new ConveyorError(
+    Code.Unavailable,
+    "The buffer of the pipeline is full: send the records again later",
   );
 }
 

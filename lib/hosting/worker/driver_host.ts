@@ -57,6 +57,7 @@ import type {
   MoveRequest,
   MoveSetup,
   OfRead,
+  PortState,
   RouterCalls,
   SourceState,
   WriteAnswer,
@@ -82,6 +83,7 @@ export class DriverHost implements DriverCalls {
   );
   #definition!: Connector;
   #loaded!: Loaded;
+  #hide!: Loaded["hide"];
   #opening: Promise<Opened> | undefined;
   #reads: SourceReads | undefined;
   #inspector: Promise<Inspector> | undefined;
@@ -103,8 +105,9 @@ export class DriverHost implements DriverCalls {
       options,
       setup,
       stage: contextOf(this.#router, setup),
-      hide: secretHider(secrets),
+      hide: (message) => this.#hide(message),
     };
+    this.#hideAlso(secrets);
   }
 
   ping(): true {
@@ -231,9 +234,13 @@ export class DriverHost implements DriverCalls {
     return await reads.lag.measure({ sourceId, partitions }, signal);
   }
 
-  async holds(): Promise<string | undefined> {
+  async holds(cursors?: readonly string[]): Promise<string | undefined> {
     const { driver, options, stage, hide } = this.#loaded;
-    const held = await driver.holds?.(options, stage);
+    const held = await driver.holds?.(
+      options,
+      stage,
+      cursors && new Map(cursors.entries()),
+    );
     return held && hide(held);
   }
 
@@ -327,12 +334,30 @@ export class DriverHost implements DriverCalls {
 
   async renew(secrets: DriverSetup["secrets"]): Promise<void> {
     const { setup } = this.#loaded;
+    this.#hideAlso(secrets);
     const reads = await this.#opened() as SourceReads;
     await reads.renew(resolveDefined(this.#definition, setup, secrets));
   }
 
+  async edit(edited: Parameters<DriverCalls["edit"]>[0]): Promise<void> {
+    const reads = await this.#opened() as SourceReads;
+    const { setup } = this.#loaded;
+    await this.load({ ...setup, ...edited });
+    this.#hideAlso(setup.secrets);
+    const { driver, options, stage } = this.#loaded;
+    await reads.edit(await driver.open(options, stage) as Listener);
+  }
+
+  portState(): PortState {
+    return this.#reads?.portState ?? "closed";
+  }
+
   dismissSenders(): void {
     this.#reads?.dismissSenders();
+  }
+
+  refuseSenders(): void {
+    this.#reads?.refuseSenders();
   }
 
   async read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void> {
@@ -352,6 +377,12 @@ export class DriverHost implements DriverCalls {
     await this.#opening?.then((open) => open.close?.(), () => {});
     await this.#inspector?.then((open) => open.close(), () => {});
     await this.#move?.close();
+  }
+
+  /** The driver can still quote the secrets of its start. */
+  #hideAlso(latest: DriverSetup["secrets"]): void {
+    const { secrets, writtenKeys = [] } = this.#loaded.setup;
+    this.#hide = secretHider([...secrets, ...latest, ...writtenKeys]);
   }
 
   #opened(): Promise<Opened> {
@@ -381,6 +412,7 @@ export class DriverHost implements DriverCalls {
       gaps: gapsOf(this.#router),
       log: stage.log,
       types: stage.types,
+      places: this.#definition.source?.places,
       hide,
       steadyLag: (steady) => this.#router.notify("steadyLag", steady),
       backlog: new Backlog(setup.backlog),

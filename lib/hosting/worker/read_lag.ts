@@ -101,7 +101,14 @@ export class ReadLag {
       }
     }
     const ageMs = this.#age.add(distance, systemClock.monotonicMs());
-    return { amount: distance.amount, unit, ageMs, ...ended && { ended } };
+    const { amount, buffer } = distance;
+    return {
+      amount,
+      unit,
+      ageMs,
+      ...ended && { ended },
+      ...buffer && { buffer },
+    };
   }
 
   /** Undefined after a reset. */

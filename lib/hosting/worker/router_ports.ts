@@ -21,6 +21,7 @@ export function contextOf(router: Router, setup: DriverSetup): StageContext {
     nodeId,
     dirs,
     privatePaths,
+    dataDir: setup.dataDir,
     log,
     countValues: (kind, count) => router.notify("countValues", { kind, count }),
     reportRequests: (it) => router.notify("reportRequests", it),
@@ -47,6 +48,7 @@ export function contextOf(router: Router, setup: DriverSetup): StageContext {
     types: new StageTypes(stageId, log, memory),
     sinksBehind: () => router.call("sinksBehind", undefined),
     keyOrigins: () => router.call("keyOrigins", undefined),
+    newTableRefusal: () => router.call("newTableRefusal", undefined),
   };
 }
 

@@ -22,7 +22,7 @@ import type {
   ReadStart,
   SourceEvent,
 } from "../../connector/contract.ts";
-import type { Listener } from "../../connector/listener_contract.ts";
+import type { Deliver, Listener } from "../../connector/listener_contract.ts";
 import { CursorRead } from "../../connector/cursor/cursor_read.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import { Rest } from "../../connector/source/rest.ts";
@@ -34,11 +34,17 @@ import { ReadLag } from "./read_lag.ts";
 import { rereadEvents } from "./reread_events.ts";
 import type {
   OfRead,
+  PortState,
   RouterCalls,
   Sharing,
   SourceState,
 } from "./worker_calls.ts";
 import { changedState } from "./source_watch.ts";
+import {
+  type PlacesOf,
+  RewindRead,
+  type Stretch,
+} from "../../connector/cursor/rewind.ts";
 
 export interface SourceParts extends Admission {
   readonly store: CursorStore;
@@ -51,13 +57,21 @@ export interface SourceParts extends Admission {
   /** As in CursorReadParts. */
   readonly isAlone?: boolean;
   readonly types?: PipelineTypes | undefined;
+  /** As in the source's Spec. */
+  readonly places?: PlacesOf | undefined;
 }
 
 type Request = OfRead<ReadRequest>;
 
+interface Sending {
+  readonly refuse?: (i: number, reason: string) => void;
+  /** Set while the read has settled records ahead. */
+  readonly stretches?: readonly Stretch[] | undefined;
+}
+
 export class SourceReads {
   readonly lag: ReadLag;
-  readonly #source: Reader | Listener;
+  #source: Reader | Listener;
   readonly #parts: SourceParts;
   readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
   /** The last read of each partition. It can have a cursor that the cluster could not store. */
@@ -66,6 +80,7 @@ export class SourceReads {
   readonly #lastSteps: Map<number, () => Promise<void>> = new Map();
   /** The latest read of a listener. Undefined until its port is open. */
   #deliveries: Deliveries | undefined;
+  #hasFailedToListen = false;
   readonly #queue: BatchQueue;
 
   constructor(source: Reader | Listener, parts: SourceParts) {
@@ -114,8 +129,29 @@ export class SourceReads {
     if ("listen" in this.#source) await this.#source.renew?.(options);
   }
 
+  get portState(): PortState {
+    if (this.#deliveries?.isOpen) return "open";
+    return this.#hasFailedToListen ? "failed" : "closed";
+  }
+
+  /** Replaces an open listener by that of the edited stage. Its read goes on, and its port stays open. */
+  async edit(next: Listener): Promise<void> {
+    const before = this.#source as Listener;
+    this.#source = next;
+    this.#deliveries!.rest = next.collects ? new Rest() : undefined;
+    try {
+      await next.listen(this.#deliver, this.#parts.backlog, before.handOver());
+    } finally {
+      await before.close();
+    }
+  }
+
   dismissSenders(): void {
     if ("listen" in this.#source) this.#source.dismissSenders?.();
+  }
+
+  refuseSenders(): void {
+    this.#deliveries?.refuseUntilAck();
   }
 
   async read(request: Request, signal: AbortSignal): Promise<void> {
@@ -146,6 +182,9 @@ export class SourceReads {
     await Promise.all(this.#reads.keys().map((read) => this.endRead(read)));
     await this.#source.close?.();
   }
+
+  readonly #deliver: Deliver = (records) =>
+    this.#deliveries?.deliver(records) ?? Promise.reject(notTaken());
 
   readonly #skipped = (): string | undefined => {
     const text = "listen" in this.#source
@@ -184,6 +223,7 @@ export class SourceReads {
           : rereadEvents(source, { ...at, ...more }, read.stored),
     };
     const noteForLag = this.lag.watch(request.partition, read);
+    const rewind = this.#rewindOf(read);
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;
     try {
@@ -201,16 +241,23 @@ export class SourceReads {
         if (event.kind === "records" && event.batch.count > 0) {
           if (event.type) await this.#parts.types?.announce(event.type);
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
+          const stretches = rewind?.stretches(
+            event.batch.count,
+            event.cursorAfter,
+          );
           await (event.batch instanceof Block
             ? this.#sendBlock(request, event.batch, first)
-            : this.#send(request, event.batch, first))
+            : this.#send(request, event.batch, first, { stretches }))
             .finally(() => admitted = this.#queue.admitted);
         } else if (isFirst) this.#showWorking(request);
         if (event.kind === "idle" && event.isFull) {
           await admitted;
           await this.#showWait(request, read.ledger.unsettled);
         }
-        if (event.kind === "progress") read.skip(event.cursor);
+        if (event.kind === "progress") {
+          read.skip(event.cursor);
+          rewind?.skip(event.cursor);
+        }
         if (event.kind === "end") await this.#end(request, read, admitted);
         isFirst = false;
       }
@@ -219,6 +266,11 @@ export class SourceReads {
       await admitted;
       await this.#queue.confirm(request.read);
     }
+  }
+
+  #rewindOf({ ledger, rewind }: CursorRead): RewindRead | undefined {
+    const { places } = this.#parts;
+    return rewind && places && new RewindRead(ledger.cursor!, rewind, places);
   }
 
   /** The router learns of the end first, because a sink may wait for a full batch. */
@@ -240,11 +292,12 @@ export class SourceReads {
   ): Promise<void> {
     const { backlog } = this.#parts;
     if (this.#deliveries === undefined) {
-      await source.listen(
-        (records) =>
-          this.#deliveries?.deliver(records) ?? Promise.reject(notTaken()),
-        backlog,
-      );
+      try {
+        await source.listen(this.#deliver, backlog);
+      } catch (error) {
+        this.#hasFailedToListen = true;
+        throw error;
+      }
     }
     const rest = source.collects ? new Rest() : undefined;
     const deliveries = new Deliveries(request.position, signal, backlog, rest);
@@ -255,10 +308,11 @@ export class SourceReads {
     this.#showWorking(request);
     for (let next; (next = await deliveries.next());) {
       const { batch, first } = next;
-      await this.#send(request, batch, first, (i, reason) => {
+      const refuse = (i: number, reason: string): void => {
         this.#parts.log.error("Record rejected", { reason });
         deliveries.settle(first, [i, i + 1], reason);
-      });
+      };
+      await this.#send(request, batch, first, { refuse });
       // The requests that arrive meanwhile make one batch.
       await this.#queue.admitted;
     }
@@ -272,13 +326,14 @@ export class SourceReads {
     request: Request,
     batch: BatchBuilder,
     first: bigint,
-    refuse?: (i: number, reason: string) => void,
+    { refuse, stretches }: Sending = {},
   ): Promise<void> {
     const { read, sourceId, partition, recordBytesMax } = request;
     const bytesOf = (from: number, to: number) =>
       batch.serializedMax(sourceId, from, to);
     for (let from = 0, to; from < batch.count; from = to) {
-      to = partEnd(batch.count, from, request, bytesOf);
+      const stretch = stretches?.find((each) => each.to > from);
+      to = partEnd(stretch?.to ?? batch.count, from, request, bytesOf);
       const count = to - from;
       const id = { sourceId, partition, sequenceNumber: first + BigInt(from) };
       const bytes = batch.serialize(id, from, to);
@@ -298,7 +353,7 @@ export class SourceReads {
       }
       const hasOthers = this.#reads.size > 1;
       const { sent, admitted } = this.#queue.add(
-        { read, bytes, count },
+        { read, bytes, count, rewound: stretch?.rewound },
         hasOthers,
       );
       // The driver would hold several copies of a second large record meanwhile.

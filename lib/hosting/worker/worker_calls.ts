@@ -77,10 +77,13 @@ export interface DriverSetup extends StageName, DriverName {
   /** JSON, with references to secrets. */
   readonly options: string;
   readonly secrets: Secrets;
+  /** The secrets that are written into the options, which messages hide too. */
+  readonly writtenKeys?: readonly (readonly [mark: string, key: string])[];
   readonly lookup?: LookupSettings;
   /** As in StageContext. */
   readonly dirs?: readonly string[] | undefined;
   readonly privatePaths?: readonly string[] | undefined;
+  readonly dataDir?: string | undefined;
   readonly runId?: string | undefined;
   readonly optionStyle?: OptionStyle;
   readonly backlog?: BacklogCounts;
@@ -167,6 +170,9 @@ export interface MoveRequest {
   readonly request: unknown;
 }
 
+/** "open": a listener takes requests. "failed": an attempt to listen has failed. */
+export type PortState = "open" | "closed" | "failed";
+
 /** The methods of a stage in a Worker. */
 export interface DriverCalls {
   /** Loads the driver. It is the first call. */
@@ -188,7 +194,8 @@ export interface DriverCalls {
   move(request: MoveRequest): Promise<unknown>;
   exists(): Promise<boolean>;
   unread(sourceId: string, signal: AbortSignal): Promise<Unread | undefined>;
-  holds(): Promise<string | undefined>;
+  /** `cursors` are by partition. */
+  holds(cursors?: readonly string[]): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
   write(request: WriteRequest, signal: AbortSignal): Promise<WriteAnswer>;
   /** For a sink that works between its writes. `finish` resolves when that work is done. */
@@ -204,7 +211,14 @@ export interface DriverCalls {
   changedState(known: SourceState, signal: AbortSignal): Promise<SourceState>;
   /** Gives a listener the present values of its secrets. */
   renew(secrets: Secrets): Promise<void>;
+  /** Gives a listener the options of its edited stage, and keeps its port open. */
+  edit(
+    edited: Pick<DriverSetup, "options" | "secrets" | "writtenKeys">,
+  ): Promise<void>;
+  portState(): PortState;
   dismissSenders(): void;
+  /** The buffer behind a port is full. */
+  refuseSenders(): void;
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;
@@ -259,6 +273,7 @@ export interface RouterCalls {
   typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;
   keyOrigins(): KeyOrigins | undefined;
+  newTableRefusal(): string | undefined;
 }
 
 export type PartitionCursor = SavedCursor & { readonly partition: number };

@@ -29,6 +29,7 @@ export function encodeHello(hello: Hello): Uint8Array {
     level: hello.level,
     run: hello.run,
     timeline: timelineMessage(hello.timeline),
+    secretDigest: hello.secretDigest,
   });
 }
 
@@ -60,6 +61,7 @@ export function decodeHello(bytes: Uint8Array): Hello {
     level: hello.level,
     run: hello.run ?? 0,
     timeline: hello.timeline ? timelineIn(hello.timeline) : emptyTimeline,
+    ...hello.secretDigest && { secretDigest: hello.secretDigest },
   };
 }
 

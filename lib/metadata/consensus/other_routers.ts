@@ -1,7 +1,6 @@
 /** Finds the addresses at which the other routers of a cluster serve clients. */
 import type { Sidecar } from "../../../proto/messages/state.ts";
 import type { Callee } from "../../net/channel_pool.ts";
-import { proofIdsMax } from "../limits.ts";
 import type { Member } from "./members.ts";
 import type { ReplicatedState } from "./replicated_state.ts";
 
@@ -13,6 +12,8 @@ export interface RouterPlace {
   readonly useTls: boolean;
   /** True if this router has neither tokens nor a token of its own. */
   readonly isTokenless?: boolean;
+  /** As in router_secret.ts. Undefined if a token or a certificate says who this router is. */
+  readonly secret?: string | undefined;
   /** True for a member that only waits for its removal, as after a scale-down. Its silence is no fault. */
   readonly hasLeft?: (nodeId: number) => boolean;
 }
@@ -40,30 +41,16 @@ export function otherRouters(
   );
 }
 
-/**
- * Another router, for a call that shows records. Routers may be unable to read each other's files. So a router
- * without tokens proves that it has the state: it sends the random ids of the routers' leases. It sends several,
- * because the callee's state can be a little older or newer.
- */
-export function routerCallee(place: RouterPlace, url: string): Callee {
-  const ids = place.isTokenless ? leaseIds(place).slice(0, proofIdsMax) : [];
-  return { endpoint: url, secret: ids.join() || undefined };
+/** Another router, with the proof that this router is a member. */
+export function routerCallee({ secret }: RouterPlace, url: string): Callee {
+  return secret === undefined ? url : { endpoint: url, secret };
 }
 
-export function isRouterProof(place: RouterPlace, token: string): boolean {
-  const sent = token.split(",");
-  return leaseIds(place).some((id) => id !== "" && sent.includes(id));
-}
-
-/** As `routerCallee`. A sidecar knows the id of its own lease. */
+/** As `routerCallee`. Any user can register a sidecar, so it gets only the id of its own lease. */
 export function sidecarCallee(
   { isTokenless }: RouterPlace,
   sidecar: Readonly<Sidecar>,
-): Callee {
+): Pick<Sidecar, "endpoint" | "secret"> {
   const { endpoint, secret, registrationId } = sidecar;
   return isTokenless ? { endpoint, secret: secret ?? registrationId } : sidecar;
-}
-
-function leaseIds({ replicated }: RouterPlace): string[] {
-  return replicated.state.nodes.list().map((node) => node.registrationId);
 }

@@ -59,6 +59,7 @@ export class PeerGate {
   readonly runs: PeerRuns = new PeerRuns();
   readonly #port: GatePort;
   readonly #stores: KnownStores;
+  readonly #secretDigest: string | undefined;
   readonly #latest = new Map<number, Latest>();
   readonly #admissions = new Map<string, StreamAdmission>();
   /** Called when a peer opens a stream. The peer is then running and can be dialled. */
@@ -72,11 +73,13 @@ export class PeerGate {
   #streams = 0;
   #closed = false;
 
-  /** `stores` are kept on disk if the node is. */
+  /** `stores` are kept on disk if the node is. The answers of this node carry `secretDigest`. */
   constructor(
     port: GatePort,
     stores: KnownStores = new Map(),
+    secretDigest?: string,
   ) {
+    this.#secretDigest = secretDigest;
     this.#port = port;
     this.#stores = stores;
   }
@@ -102,7 +105,13 @@ export class PeerGate {
   /** The Hello with which this node answers a stream. */
   answer(): Hello {
     const nodeInfo = this.#port.nodeInfo();
-    return { ...nodeInfo, ...noClaim, version: protocolVersion, stream: 0 };
+    return {
+      ...nodeInfo,
+      ...noClaim,
+      version: protocolVersion,
+      stream: 0,
+      ...this.#secretDigest && { secretDigest: this.#secretDigest },
+    };
   }
 
   /** Checks the peer that has answered a stream of this node. Throws if it is refused. */

@@ -5,9 +5,11 @@
 import { abortable } from "../../base/abortable.ts";
 import type { Hello } from "./transport.ts";
 
+type Answer = Pick<Hello, "run" | "secretDigest">;
+
 export class PeerRuns {
   /** For each dialled peer, the run that has answered last. Undefined before the first answer. */
-  #runs = new Map<number, number | undefined>();
+  #runs = new Map<number, Answer | undefined>();
   readonly #waiting = new Set<() => void>();
 
   /** Replaces the peers that this node dials. */
@@ -19,14 +21,20 @@ export class PeerRuns {
   /** Takes the Hello that has answered at a member's address. */
   answered(hello: Hello): void {
     if (!this.#runs.has(hello.nodeId)) return;
-    this.#runs.set(hello.nodeId, hello.run);
+    this.#runs.set(hello.nodeId, hello);
     this.#wake();
   }
 
   /** A node that is not dialled has no address to compare. */
   isBelieved(hello: Hello): boolean {
     return !this.#runs.has(hello.nodeId) ||
-      this.#runs.get(hello.nodeId) === hello.run;
+      this.#runs.get(hello.nodeId)?.run === hello.run;
+  }
+
+  /** True if a member has answered with this digest. Undefined asks for a member that has answered with none. */
+  hasSecretDigest(digest: string | undefined): boolean {
+    return this.#runs.values()
+      .some((answer) => answer !== undefined && answer.secretDigest === digest);
   }
 
   /** For a copy, this ends only with `signal`. */

@@ -91,13 +91,15 @@ export interface Hello extends NodeIdentity {
   readonly run: number;
   /** The terms of its committed entries. */
   readonly timeline: Timeline;
+  /** The digest of the secret in router_secret.ts. Only an answer has it, and only if its sender has no tokens. */
+  readonly secretDigest?: string;
 }
 
 /** The part of a node that its gate needs. */
 export type GatePort = Pick<RaftPeerPort, "nodeInfo" | "screen" | "admit">;
 
 /** The part of a Hello that the node provides. The transport adds the rest. */
-export type NodeInfo = Omit<Hello, "version" | "stream">;
+export type NodeInfo = Omit<Hello, "version" | "stream" | "secretDigest">;
 
 /** The node, as the server side of the transport needs it. */
 export interface RaftPeerPort {

@@ -16,7 +16,14 @@ export interface KvWrite {
 
 export class KvBatch {
   readonly #writes: KvWrite[] = [];
+  readonly #keyBytes: number;
+  readonly #writesMax: number;
   #bytes = 0;
+
+  constructor(keyBytes = kvKeyBytes, writesMax = kvCommitMutationsMax) {
+    this.#keyBytes = keyBytes;
+    this.#writesMax = writesMax;
+  }
 
   get writes(): readonly KvWrite[] {
     return this.#writes;
@@ -30,17 +37,17 @@ export class KvBatch {
    * Whether `writes` more, with `bytes` of values in all, leave room for the write of the state.
    */
   fits(writes: number, bytes: number): boolean {
-    return this.#writes.length + writes < kvCommitMutationsMax &&
-      this.#bytes + bytes + (writes + 1) * kvKeyBytes < kvCommitBytesMax;
+    return this.#writes.length + writes < this.#writesMax &&
+      this.#bytes + bytes + (writes + 1) * this.#keyBytes < kvCommitBytesMax;
   }
 
   set(key: Deno.KvKey, value: Uint8Array): void {
     this.#writes.push({ key, value });
-    this.#bytes += kvKeyBytes + value.length;
+    this.#bytes += this.#keyBytes + value.length;
   }
 
   delete(key: Deno.KvKey): void {
     this.#writes.push({ key, value: undefined });
-    this.#bytes += kvKeyBytes;
+    this.#bytes += this.#keyBytes;
   }
 }

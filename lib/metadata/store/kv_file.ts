@@ -4,10 +4,12 @@
  * the data is really in a file.
  */
 import { ConveyorError, messageOf } from "../../base/errors.ts";
+import { kvPageValuesAtOnce } from "../limits.ts";
 import { isCut } from "./cut_file.ts";
 import { damageReasons, hasFatalDamage } from "./fatal_damage.ts";
 import { FileLock } from "./file_lock.ts";
-import type { Kv } from "./kv.ts";
+import type { Kv, KvEntry } from "./kv.ts";
+import type { KvDraft } from "./kv_draft.ts";
 import { makePrivate, privateFolderMode } from "./private_files.ts";
 import { StorageError } from "./storage_error.ts";
 import { StoreMark } from "./store_mark.ts";
@@ -28,6 +30,19 @@ export interface KvFile {
 /** An open KV file with its mark. */
 export interface MarkedKv extends Kv {
   readonly mark: StoreMark;
+  readonly path: string;
+  /** Up to `limit` entries of the whole file, from the key `start` on. */
+  page(start: Deno.KvKey | undefined, limit: number): Promise<KvEntry[]>;
+  /** Puts the finished draft in the place of the file. No call may be running, and `reopen` must follow, also after a failure. */
+  replaceBy(draft: KvDraft): Promise<void>;
+  /** Does nothing if the file is open. */
+  reopen(): Promise<void>;
+}
+
+interface OpenedKv {
+  readonly kv: Deno.Kv;
+  /** The path under which it could be opened. */
+  readonly path: string;
 }
 
 /**
@@ -36,16 +51,38 @@ export interface MarkedKv extends Kv {
 export async function openKvFile(where: KvFile): Promise<MarkedKv> {
   const { directory } = where, lock = await lockDirectory(where);
   try {
-    const kv = await openFile(where);
+    const { path, ...opened } = await openFile(where);
+    let { kv } = opened;
+    let isOpen = true;
+    const closeFile = (): void => {
+      if (isOpen) kv.close();
+      isOpen = false;
+    };
     await makePrivate(directory);
     const mark = new StoreMark(`${directory}/${where.mark}`);
     return {
       mark,
+      path,
       get: (key) => kv.get(key),
       list: (selector, options) => kv.list(selector, options),
       atomic: () => kv.atomic(),
+      page: (start, limit) =>
+        Array.fromAsync(
+          kv.list({ prefix: [], ...start && { start } }, {
+            limit,
+            batchSize: kvPageValuesAtOnce,
+          }),
+        ),
+      replaceBy: (draft) => {
+        closeFile();
+        return draft.moveTo(path);
+      },
+      reopen: async () => {
+        if (!isOpen) kv = await usable(where.place, () => Deno.openKv(path));
+        isOpen = true;
+      },
       close: () => {
-        kv.close();
+        closeFile();
         mark.close();
         lock.release();
       },
@@ -134,18 +171,22 @@ function environment(name: string): string | undefined {
 async function openThroughLinks(
   directory: string,
   file: string,
-): Promise<Deno.Kv> {
+): Promise<OpenedKv> {
+  const openAt = async (path: string) => ({
+    kv: await Deno.openKv(path),
+    path,
+  });
   try {
-    return await Deno.openKv(`${directory}/${file}`);
+    return await openAt(`${directory}/${file}`);
   } catch (error) {
     if (!messageOf(error).includes("unable to open database file")) throw error;
-    return await Deno.openKv(`${await Deno.realPath(directory)}/${file}`);
+    return await openAt(`${await Deno.realPath(directory)}/${file}`);
   }
 }
 
 async function openFile(
   { directory, file, place, corrupt }: KvFile,
-): Promise<Deno.Kv> {
+): Promise<OpenedKv> {
   const path = `${directory}/${file}`;
   // If the file cannot be read here, Deno KV reports the reason below.
   if (await isCut(path).catch(() => false)) {
@@ -154,9 +195,9 @@ async function openFile(
   if (await hasFatalDamage(path)) {
     throw corrupt(`${file} cannot be opened: it is damaged`, undefined);
   }
-  let kv: Deno.Kv;
+  let opened: OpenedKv;
   try {
-    kv = await openThroughLinks(directory, file);
+    opened = await openThroughLinks(directory, file);
   } catch (error) {
     if (error instanceof Deno.errors.NotCapable) throw unusable(place, error);
     const reason = messageOf(error);
@@ -170,9 +211,9 @@ async function openFile(
     // The variable may be set but not readable. Then only a missing file shows that the data is in
     // memory.
     await Deno.stat(path);
-    return kv;
+    return opened;
   } catch {
-    kv.close();
+    opened.kv.close();
     throw new StorageError(
       "memoryMode",
       `Cannot use ${place}: Deno KV keeps it in memory; unset DENO_KV_DB_MODE`,

@@ -23,6 +23,9 @@ export const recordKind = {
   letterPart: 7,
   letterIntent: 8,
   mark: 9,
+  letterNote: 10,
+  sparePart: 11,
+  spareLot: 12,
 } as const;
 
 export type RecordKind = (typeof recordKind)[keyof typeof recordKind];

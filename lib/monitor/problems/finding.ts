@@ -20,6 +20,8 @@ export interface Finding extends Pick<Problem, "stage"> {
   readonly text: string;
   /** A message that may quote a record. It is shown and logged, but never stored. */
   readonly detail?: string | undefined;
+  /** Set if `detail` is the error of a stage, which only callers with the right to see records get. */
+  readonly code?: string | undefined;
   /** What the history may keep of `detail`. */
   readonly cause?: string | undefined;
   /** Replaces the advice of the kind. */
@@ -62,6 +64,7 @@ export function listed(
     subject: finding.subject ?? "",
     text: shortened(finding.text),
     detail: shortened(ids?.text(detail) ?? detail),
+    ...finding.code !== undefined && { code: finding.code },
     advice: (finding.nextStep ?? advice).replace(
       /\bPIPELINE\b|STAGE/g,
       (word) => word === "STAGE" ? stageId : shellWord(pipelineId),

@@ -27,6 +27,7 @@ const backlog = [
   "records_rejected",
 ];
 const noInput = ["source_failing", "source_stalled", "lag_unknown"];
+const heldUp = ["source_held", "source_starved"];
 const moreRoom =
   "Repair the pipelines that hold the room. So that each can hold less, lower --buffer-source-bytes and --buffer-source-records";
 
@@ -41,6 +42,7 @@ const kinds = {
       "stage_waiting",
       "stage_hanging",
       "stage_unplaced",
+      "source_held",
       "requests_refused",
       "file_refused",
     ],
@@ -79,7 +81,12 @@ const kinds = {
   dead_letters_full: {
     severity: "critical",
     opensAfterMs: secondLookMs,
-    explains: [...backlog, "stage_hanging", "source_starved"],
+    explains: [
+      ...backlog,
+      "stage_hanging",
+      ...heldUp,
+      "dead_letters_half_full",
+    ],
     advice:
       'Run "conveyor letters --pipeline PIPELINE" to see the errors. Repair their cause and replay until none is left, or discard them. ' +
       'If the pipeline is at its own limit, you can also raise "dead_letter.max_records"',
@@ -93,20 +100,26 @@ const kinds = {
   stage_waiting: {
     severity: "critical",
     opensAfterMs: secondLookMs,
-    explains: [...backlog, "stage_hanging", "source_starved"],
+    explains: [...backlog, "stage_hanging", ...heldUp],
     advice:
       "Start or repair its service or server, or apply a corrected pipeline",
   },
   record_blocked: {
     severity: "critical",
     opensAfterMs: secondLookMs,
-    explains: [...backlog, "stage_hanging", "source_starved"],
+    explains: [...backlog, "stage_hanging", ...heldUp],
     advice: "Mend the code or the target, and the record passes by itself",
   },
   stage_hanging: {
     severity: "critical",
-    explains: [...backlog, "source_starved"],
+    explains: [...backlog, ...heldUp],
     advice: "Check whether its service or server hangs, or waits for a lock",
+  },
+  source_held: {
+    severity: "critical",
+    opensAfterMs: secondLookMs,
+    explains: ["source_behind", "source_stalled", "source_starved"],
+    advice: "Repair the other pipeline",
   },
   source_starved: {
     severity: "critical",
@@ -137,11 +150,28 @@ const kinds = {
     advice:
       "Repair what the error names at the source, or apply a corrected pipeline",
   },
+  buffer_filling: {
+    severity: "warning",
+    endsAfterMs: 10_000,
+    advice:
+      'Repair or speed up the stages behind it. For more room, raise "max_bytes", and free its disk. When it is full, its sources wait',
+  },
+  pushed_while_paused: {
+    severity: "warning",
+    opensAfterMs: 5_000,
+    explains: ["records_rejected"],
+    advice: 'Run "conveyor enable PIPELINE", or stop the producer',
+  },
   room_short: {
     severity: "warning",
     opensAfterMs: 10_000,
     endsAfterMs: 5_000,
     advice: moreRoom,
+  },
+  clients_refused: {
+    severity: "warning",
+    advice:
+      "Raise the memory limit, or spread the clients over more routers or sidecars",
   },
   no_news: {
     severity: "warning",
@@ -178,6 +208,11 @@ const kinds = {
     severity: "warning",
     explains: ["records_rejected"],
     advice: "Find the source in the log, and correct what it sends",
+  },
+  dead_letters_half_full: {
+    severity: "warning",
+    advice:
+      'Run "conveyor letters --pipeline PIPELINE", and replay or discard them, or raise "dead_letter.max_records"',
   },
   dead_letters_expiring: {
     severity: "warning",
@@ -235,6 +270,10 @@ const kinds = {
   certificate: {
     severity: "warning",
     advice: "Replace its files. They are read without a restart",
+  },
+  tokens_invalid: {
+    severity: "warning",
+    advice: "Correct the line. The file is read without a restart",
   },
   calls_without_role: {
     severity: "warning",

@@ -62,6 +62,7 @@ function joined(first: ListedProblem, later: ListedProblem): ListedProblem {
     : [first.detail, later.detail];
   return {
     ...first,
+    ...later.code !== undefined && { code: first.code ?? later.code },
     ...endMsOf(later) > endMsOf(first) && { endedAt: later.endedAt },
     detail: shortened(details.filter(Boolean).join("; ")),
     related: mergedRelated([...first.related, ...later.related]),

@@ -235,7 +235,7 @@ export class ProblemList {
   }
 
   #forHistory(entry: Entry): ListedProblem {
-    const problem = this.#listed(entry);
+    const { code: _code, ...problem } = this.#listed(entry);
     if (entry.causes.size === 0) return problem;
     const causes = [...entry.causes].join("; then ");
     return { ...problem, text: `${problem.text} (${causes})` };

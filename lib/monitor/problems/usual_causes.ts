@@ -1,3 +1,4 @@
+// Pure
 /**
  * Describes a failure for the list of problems. Most messages come from other systems, and can quote a record or a
  * secret anywhere. So the history keeps only known phrases. These phrases choose no advice.
@@ -6,6 +7,8 @@ import { splitAdvice } from "../../base/advice.ts";
 import type { Finding } from "./finding.ts";
 
 const name = '"[\\w.-]{1,64}"';
+const named =
+  `(?:service|group|database|relation|table|constraint|stream|topic|bucket) ${name}`;
 const phrases = [
   `no (?:healthy instance of|pod has a working) service ${name}`,
   "no healthy instance|no service has joined|buffer is full",
@@ -25,10 +28,20 @@ const phrases = [
   "(?:HTTP|status|answered|answered with) [45]\\d\\d",
   "out of memory|too large|a mirror needs every record",
   "(?:Type|Range|Reference|Syntax)Error",
-  `(?:service|group|database|relation|table|constraint|stream|topic|bucket) ${name}`,
+  named,
 ];
 const known = new RegExp(`\\b(?:${phrases.join("|")})(?!\\w)`, "gi");
+const namedInCause = new RegExp(`(?:^|, )${named}`, "gi");
 const phrasesMax = 5;
+
+export function knownPhrases(message: string): string[] {
+  return [...new Set(message.match(known))].slice(0, phrasesMax);
+}
+
+/** `text` has causes. A name that another system has quoted can be a value of a record. */
+export function withoutQuotedNames(text: string): string {
+  return text.replace(namedInCause, "").replace(/^, /, "");
+}
 
 /** The cause is like `UNAVAILABLE, no healthy instance of service "billing"`. */
 export function explained(
@@ -38,10 +51,9 @@ export function explained(
     readonly nextStep?: string;
     readonly related?: Finding["related"];
   },
-): Pick<Finding, "cause" | "detail" | "nextStep" | "related"> {
+): Pick<Finding, "cause" | "code" | "detail" | "nextStep" | "related"> {
   const { code, message, related } = failure;
   const { detail, nextStep = failure.nextStep } = splitAdvice(message);
-  const found = [...new Set(detail.match(known))].slice(0, phrasesMax);
-  const cause = [code, ...found].join(", ");
-  return { cause, detail, nextStep, ...related && { related } };
+  const cause = [code, ...knownPhrases(detail)].join(", ");
+  return { cause, code, detail, nextStep, ...related && { related } };
 }

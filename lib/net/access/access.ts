@@ -1,6 +1,7 @@
 /** Knows the callers of one router or sidecar, and whether a caller without a role is served. */
 import {
   type CallMetadata,
+  type ConveyorError,
   invalidArgument,
   notAccepted,
   quote,
@@ -15,7 +16,7 @@ import {
   type Caller,
   type Callers,
   certificateKey,
-  parseTokensFile,
+  readTokensFile,
   tokenKey,
 } from "./tokens_file.ts";
 import { optionNames } from "../../base/unknown_options.ts";
@@ -77,12 +78,17 @@ export class Access {
   facts: NameFacts = noFacts;
   /** A sidecar sets it. */
   secret: Pick<SidecarSecret, "callerOf"> | undefined;
+  /** The dashboard sets it. */
+  onNewTokens: (() => void) | undefined;
+  /** Why a line of the tokens file is not in use. */
+  tokensFault: string | undefined;
   #callers: Callers | undefined;
 
   /** Checks the options. InvalidArgument names the invalid one. */
   constructor(options: AccessOptions = {}) {
     const { tokens } = requiredObject("access", options);
-    if (tokens !== undefined) this.setTokens(tokens);
+    const fault = tokens === undefined ? undefined : this.setTokens(tokens);
+    if (fault) throw fault;
     this.tokensDisabled = waiverOption("tokensDisabled", options, {
       "access.tokens": tokens,
     });
@@ -110,13 +116,19 @@ export class Access {
     return this.#callers !== undefined;
   }
 
-  /** Replaces all callers. If `tokens` is invalid, it throws and the old callers stay. */
-  setTokens(tokens: string): void {
+  /** Replaces all callers by those of the valid lines, so that a typo delays no revocation. Returns the error of an invalid line. */
+  setTokens(tokens: string): ConveyorError | undefined {
     if (typeof tokens !== "string") {
       const rule = "must be the text of a tokens file";
       throw invalidArgument("access.tokens", rule, tokens);
     }
-    this.#callers = parseTokensFile("access.tokens", tokens);
+    const { callers, fault } = readTokensFile(tokens);
+    this.#callers = callers;
+    this.tokensFault = fault;
+    this.onNewTokens?.();
+    return fault === undefined
+      ? undefined
+      : notAccepted("access.tokens", fault);
   }
 
   /** The owner of `token`, or undefined. Do not keep the answer: tokens can be revoked. */

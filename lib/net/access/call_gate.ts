@@ -13,7 +13,8 @@ import type { grpc } from "../runtime/grpc.ts";
 import { type Access, type Credentials, missingRole } from "./access.ts";
 import { CallLimit, refusalOfMethod } from "./call_limit.ts";
 import { type CallLimits, gatedCalls } from "./gated_calls.ts";
-import type { Role } from "./roles.ts";
+import { type Role, seesRecords } from "./roles.ts";
+import { wordFilterAt } from "./service_words.ts";
 import { Reach } from "./reach.ts";
 import type { Caller } from "./tokens_file.ts";
 import { permittedAt } from "./method_roles.ts";
@@ -78,7 +79,15 @@ export class CallGate {
           if (typeof caller !== "string") {
             const limits = caller.only && this.#limitsOf(path, call, caller);
             const { name, role } = caller;
-            gatedCalls.set(metadata, { caller: name, role, limits });
+            const withoutWords = seesRecords(role)
+              ? undefined
+              : wordFilterAt(path);
+            gatedCalls.set(metadata, {
+              caller: name,
+              role,
+              limits,
+              withoutWords,
+            });
             if (limits && number !== undefined) {
               const check = () => endFor(limits.refusalAfterRename());
               this.#limitedStreams.set(number, check);
@@ -118,13 +127,15 @@ export class CallGate {
     for (const check of this.#limitedStreams.values()) check();
   }
 
-  /** As `Guard.refusalBeyondLimits`. */
-  refusalBeyondLimits(
+  /** As `Guard.noteRefusal`. */
+  noteRefusal(
     { client, path }: OtherCall,
     caller: LimitedCaller,
-    why: string | undefined,
-  ): string | undefined {
-    return this.#beyondLimits(path, { getPeer: () => client }, caller, why);
+    why: string,
+  ): string {
+    const reason = beyondLimitsText(caller, why);
+    this.#note("Call refused", path, client, reason);
+    return reason;
   }
 
   #refusalOf(path: string, call: Call, caller: Identity): string | undefined {
@@ -168,12 +179,12 @@ export class CallGate {
 
   #beyondLimits(
     path: string,
-    call: Pick<Call, "getPeer">,
-    { name, only }: LimitedCaller,
+    call: Call,
+    caller: LimitedCaller,
     why: string | undefined,
   ): string | undefined {
     if (why === undefined) return undefined;
-    const reason = `${quote(name)} is limited to ${only}, but ${why}`;
+    const reason = beyondLimitsText(caller, why);
     return this.#noted("Call served beyond its limits", path, call, reason);
   }
 
@@ -190,18 +201,23 @@ export class CallGate {
   #noted(
     served: string,
     path: string,
-    call: Pick<Call, "getPeer">,
+    call: Call,
     reason: string,
   ): string | undefined {
-    this.#callsWithoutRole++;
     const { isRequired } = this.#access;
-    this.#warnings.warn(isRequired ? "Call refused" : served, {
-      client: plainClient(call.getPeer()).replace(/:\d+$/, ""),
-      path,
-      reason,
-    });
+    const client = plainClient(call.getPeer()).replace(/:\d+$/, "");
+    this.#note(isRequired ? "Call refused" : served, path, client, reason);
     return isRequired ? reason : undefined;
   }
+
+  #note(event: string, path: string, client: string, reason: string): void {
+    this.#callsWithoutRole++;
+    this.#warnings.warn(event, { client, path, reason });
+  }
+}
+
+function beyondLimitsText({ name, only }: LimitedCaller, why: string): string {
+  return `${quote(name)} is limited to ${only}, but ${why}`;
 }
 
 function credentialsOf(call: Call, metadata: grpc.Metadata): Credentials {

@@ -26,7 +26,7 @@ export interface Exposed {
   readonly option: string;
   /** `host:port` or `unix:/path`. */
   readonly address: string;
-  /** True for the HTTP port, which never has TLS. */
+  /** True for the HTTP port, which asks for no certificate of a client. */
   readonly isHttp?: boolean;
 }
 
@@ -55,10 +55,10 @@ export function exposureRefusal(
   addresses: readonly Exposed[],
   { tokens, tls }: Protection,
 ): ConveyorError | undefined {
-  for (const { option, address, isHttp } of addresses) {
+  for (const { option, address } of addresses) {
     const lacks = [
       ...tokens === "off" ? ["tokens"] : [],
-      ...tls === "off" && !isHttp ? ["TLS"] : [],
+      ...tls === "off" ? ["TLS"] : [],
     ];
     if (lacks.length === 0 || isLocalAddress(address)) continue;
     const waivers = lacks.map((each) => `--${each.toLowerCase()} disabled`);

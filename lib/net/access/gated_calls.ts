@@ -2,6 +2,7 @@
 import type { grpc } from "../runtime/grpc.ts";
 import type { Reach } from "./reach.ts";
 import type { Role } from "./roles.ts";
+import type { WordFilter } from "./service_words.ts";
 
 export interface GatedCall {
   /** The name of the caller's token or certificate. */
@@ -9,6 +10,8 @@ export interface GatedCall {
   readonly role: Role;
   /** Undefined if the token has no limits. */
   readonly limits: CallLimits | undefined;
+  /** Undefined if the role sees records, or if no answer of the method can quote one. */
+  readonly withoutWords: WordFilter | undefined;
 }
 
 /** The limits of a token, for one call. */

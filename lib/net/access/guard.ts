@@ -6,6 +6,7 @@ import { isLocalAddress } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { notAccepted } from "../../base/errors.ts";
 import { requiredObject } from "../../base/options.ts";
+import { type HttpContent, HttpServer } from "../../monitor/http_server.ts";
 import { type Metric, single } from "../../monitor/sample.ts";
 import {
   clientTlsNames,
@@ -47,8 +48,10 @@ export interface Renewal {
   readonly tls?: ServerTlsOptions;
   /** Replaces the given items of `settings.dialTls`. */
   readonly dialTls?: ClientTlsOptions;
-  /** Replaces `settings.access.tokens`. */
+  /** Replaces `settings.access.tokens`. An invalid line gives no role, and the other lines apply. */
   readonly tokens?: string;
+  /** Why the tokens cannot be read. The old ones stay in use, and a problem is open until `tokens` are given. */
+  readonly tokensUnread?: string;
   /** Replaces `settings.access.nodeToken`. */
   readonly nodeToken?: string;
 }
@@ -66,10 +69,11 @@ export class Guard {
   readonly dial: Dial;
   readonly protection: Protection;
   readonly #gate: CallGate | undefined;
-  readonly #servers: RpcServer[] = [];
+  readonly #servers: (RpcServer | HttpServer)[] = [];
   #grpc: RpcServerOptions;
   #dialTls: ClientTlsOptions | undefined;
   #nodeToken: string | undefined;
+  #tokensUnread: string | undefined;
   #expiries: readonly Expiry[] = [];
   #reminder: ReturnType<typeof setInterval> | undefined;
 
@@ -115,6 +119,22 @@ export class Guard {
     return server;
   }
 
+  /** Opens the HTTP port. Beyond loopback, it has the certificate of the gRPC ports. */
+  async listenHttp(
+    address: string,
+    content: Omit<HttpContent, "access">,
+    sockets?: readonly string[],
+  ): Promise<HttpServer> {
+    const tls = isLocalAddress(address) ? undefined : this.#grpc.tls;
+    const server = await HttpServer.listen(
+      address,
+      { ...content, access: this.access },
+      { option: "httpAddr", sockets, tls },
+    );
+    this.#servers.push(server);
+    return server;
+  }
+
   /** Throws InvalidArgument if other machines would reach one of the addresses without protection. */
   protect(addresses: readonly Exposed[]): void {
     const refusal = exposureRefusal(addresses, this.protection);
@@ -136,9 +156,9 @@ export class Guard {
     this.#reminder = setInterval(() => this.#checkExpiries(), expiryReminderMs);
   }
 
-  /** Throws InvalidArgument at the first invalid item, whose old value stays in use. */
+  /** Throws InvalidArgument at the first invalid item, whose old value stays in use. Of `tokens`, the valid lines apply even then. */
   renew(renewal: Renewal): void {
-    const { tls, dialTls, tokens, nodeToken } = requiredObject(
+    const { tls, dialTls, tokens, tokensUnread, nodeToken } = requiredObject(
       "renewal",
       renewal,
     );
@@ -146,10 +166,13 @@ export class Guard {
       requireStartedWith("access.nodeToken", this.#nodeToken);
       this.#setNodeToken(nodeToken);
     }
+    this.#tokensUnread = tokensUnread ?? this.#tokensUnread;
     if (tokens !== undefined) {
       const gate = requireStartedWith("access.tokens", this.#gate);
-      this.access.setTokens(tokens);
+      const fault = this.access.setTokens(tokens);
+      this.#tokensUnread = undefined;
       gate.checkStreams();
+      if (fault) throw fault;
     }
     if (tls !== undefined) this.#renewServers(tls);
     if (tls !== undefined || dialTls !== undefined) {
@@ -163,18 +186,28 @@ export class Guard {
     this.#gate?.checkNames();
   }
 
-  /** Counts and logs a call that is out of reach for the reason `why`. Returns its refusal, or undefined if it is served. */
-  refusalBeyondLimits(
+  /** Counts and logs a call that is out of reach for the reason `why`. Returns the text of its refusal. */
+  noteRefusal(
     call: OtherCall,
     caller: LimitedCaller,
-    why: string | undefined,
-  ): string | undefined {
+    why: string,
+  ): string {
     // A limited caller comes from a tokens file, so there is a gate.
-    return this.#gate!.refusalBeyondLimits(call, caller, why);
+    return this.#gate!.noteRefusal(call, caller, why);
   }
 
   get expiries(): readonly Expiry[] {
     return this.#expiries;
+  }
+
+  /** Why a line of the tokens file is not in use. */
+  get tokensFault(): string | undefined {
+    return this.access.tokensFault;
+  }
+
+  /** As in `Renewal`. */
+  get tokensUnread(): string | undefined {
+    return this.#tokensUnread;
   }
 
   get callsWithoutRole(): number {

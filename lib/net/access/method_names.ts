@@ -53,6 +53,7 @@ const pushed: Fields = {
   [recordSources]: "name?",
   "batch.watermark.sourceId": "name?",
   "givenUp.sourceId": "name?",
+  "traits.unanswered.sourceId": "name?",
 };
 
 export function outOfReach(name: string): string {
@@ -152,6 +153,7 @@ export const methodNames: Readonly<
     SkipRefusedRecords: bySharedSource,
     ResetSourceOffset: bySharedSource,
     ResetSourceToTime: bySharedSource,
+    ResetSourceForSinks: bySharedSource,
   },
   "conveyor.router.RouterAdmin": {
     GetPipeline: { ...byPipeline, shown: shown.pipeline },
@@ -192,10 +194,22 @@ export const methodNames: Readonly<
       },
     },
   },
+  "conveyor.router.LetterSpares": allOf(
+    clusterWide,
+    "ListSpares",
+    "KeepSpares",
+    "FindKnown",
+  ),
   "conveyor.router.DeadLetters": {
     ...allOf(byFilter, "Stats", "Discard"),
-    ...allOf({ ...byFilter, shown: shown.failed }, "List", "Replay"),
+    List: { ...byFilter, shown: shown.failed },
+    Replay: {
+      fields: { ...byFilter.fields, "foundBy.filter.pipelineId": "pipeline?" },
+      shown: shown.failed,
+    },
     Search: { ...byFilter, shown: shown.letterGroups },
+    ListReplays: { ...byFilter, shown: shown.replayJobs },
+    CancelReplay: { ...byFilter, shown: shown.cancelledReplay },
     Get: { shown: shown.deadLetter },
     SetAside: byPipeline,
     Keep: {

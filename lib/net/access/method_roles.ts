@@ -60,6 +60,7 @@ export const methodRoles: Readonly<
     SkipRefusedRecords: nodes,
     ResetSourceOffset: operators,
     ResetSourceToTime: operators,
+    ResetSourceForSinks: operators,
   },
   "conveyor.router.RouterAdmin": {
     GetPipeline: viewers,
@@ -94,11 +95,18 @@ export const methodRoles: Readonly<
     List: nodes,
     Search: nodes,
     Replay: nodes,
+    ListReplays: nodes,
+    CancelReplay: nodes,
     Discard: nodes,
     Keep: sidecars,
     Move: nodes,
     Get: operators,
     SetAside: operators,
+  },
+  "conveyor.router.LetterSpares": {
+    ListSpares: nodes,
+    KeepSpares: nodes,
+    FindKnown: nodes,
   },
   "conveyor.trace.RecordTraces": { TraceRecord: viewers },
   // A router merges the tails of the others.

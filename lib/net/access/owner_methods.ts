@@ -2,17 +2,21 @@
 /** The methods for which a router without tokens can ask for the token of its owner. Any caller may use the others. */
 
 /**
- * When a method needs the token.
+ * When a method needs the token. A member of the cluster sends the secret of router_secret.ts instead.
  * - `always`: it shows records, or reads or replaces the router's files.
  * - `for default grants`: its request has pipelines, whose stages may use what only the owner has.
- * - `for secrets`: its answer has pipelines. Without the token, their secrets are hidden.
- * - `while alone`: it serves other routers, and can store or run any connector.
+ * - `for secrets`: its answer has pipelines or errors. Without the token, their secrets and the words of services are hidden.
+ * - `for errors`: it serves other routers, and its answer has errors. Any other caller gets them without their words.
+ * - `for routers`: it serves other routers, and can store or run any connector, or add a member.
+ * - `for further routers`: as before, but a router at the address of a founder needs no token.
  */
 export type OwnerNeed =
   | "always"
   | "for default grants"
   | "for secrets"
-  | "while alone";
+  | "for errors"
+  | "for routers"
+  | "for further routers";
 
 const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
   "always": {
@@ -22,10 +26,13 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
       "Get",
       "Search",
       "Replay",
+      "ListReplays",
+      "CancelReplay",
       "Discard",
       "SetAside",
       "Move",
     ],
+    "conveyor.router.LetterSpares": ["ListSpares", "KeepSpares", "FindKnown"],
     "conveyor.backup.BackupService": [
       "CreateSnapshot",
       "StreamSnapshot",
@@ -42,10 +49,16 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
     "conveyor.history.PipelineHistory": ["PreviewEdit"],
   },
   "for secrets": {
-    "conveyor.router.RouterAdmin": ["GetPipeline", "ListPipelines"],
+    "conveyor.router.RouterAdmin": [
+      "GetPipeline",
+      "ListPipelines",
+      "GetClusterStatus",
+    ],
+    "conveyor.trace.RecordTraces": ["TraceRecord"],
     "conveyor.history.PipelineHistory": ["GetVersion"],
   },
-  "while alone": {
+  "for errors": { "conveyor.sidecar.SidecarDataPlane": ["GetActivity"] },
+  "for routers": {
     "conveyor.cluster.ClusterService": ["Propose", "AddNode"],
     "conveyor.cluster.StagePlacement": [
       "CheckStages",
@@ -59,6 +72,7 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
     ],
     "conveyor.sidecar.SidecarDataPlane": ["SetAsideHere"],
   },
+  "for further routers": { "conveyor.cluster.Founding": ["Join"] },
 };
 
 /** By the path of the method. */

@@ -44,7 +44,7 @@ export type NameKind =
   | "sharedSource";
 
 const progressForm = /^(.*) \(pipeline (.*)\)$/s;
-const cursorEnding = /\/\d+\/(start\/)?$/;
+const cursorEnding = /\/(\d+\/(start\/)?|rewind\/)$/;
 const routersKey = /^conveyor(-turns)?\//;
 
 /**

@@ -27,6 +27,11 @@ export const roles: readonly Role[] = [
 /** The roles that may read metrics and status. */
 export const readerRoles: readonly Role[] = ["viewer", "operator", "node"];
 
+/** True if the role sees records of others, and so the errors that quote them. Without a role, the caller is not held back. */
+export function seesRecords(role: Role | undefined): boolean {
+  return role !== "viewer" && role !== "source" && role !== "service";
+}
+
 export function isRole(text: unknown): text is Role {
   return roles.includes(text as Role);
 }

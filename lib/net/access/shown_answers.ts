@@ -6,8 +6,10 @@ import type {
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
 import type {
+  CancelReplayResponse,
   DeadLetter,
   FoundDeadLetters,
+  ReplayJobs,
 } from "../../../proto/messages/dead_letters.ts";
 import type { ChangePipelinesResponse } from "../../../proto/messages/joint_changes.ts";
 import type {
@@ -137,12 +139,30 @@ function withShownReason<Part extends { readonly reason: string }>(
   return { ...part, reason: shownSentence(part.reason, reach) };
 }
 
-/** A dead letter, or the result of its replay. */
-export function failed<Answer extends { readonly errorMessage: string }>(
-  answer: Answer,
-  reach: Reach | undefined,
-): Answer {
-  return { ...answer, errorMessage: shownSentence(answer.errorMessage, reach) };
+/** A dead letter, the result of its replay, or a replay job. */
+export function failed<
+  Answer extends {
+    readonly errorMessage: string;
+    readonly firstError?: string | undefined;
+  },
+>(answer: Answer, reach: Reach | undefined): Answer {
+  const { errorMessage, firstError } = answer;
+  return {
+    ...answer,
+    errorMessage: shownSentence(errorMessage, reach),
+    ...firstError && { firstError: shownSentence(firstError, reach) },
+  };
+}
+
+export function replayJobs({ jobs }: ReplayJobs, reach: Reach): ReplayJobs {
+  return { jobs: jobs.map((job) => failed(job, reach)) };
+}
+
+export function cancelledReplay(
+  { job }: CancelReplayResponse,
+  reach: Reach,
+): CancelReplayResponse {
+  return { job: job && failed(job, reach) };
 }
 
 export function services(

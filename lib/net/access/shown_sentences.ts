@@ -43,6 +43,7 @@ const releasedForms: readonly RegExp[] = [
   /": service "(.*?)" has that address now/g,
   /\(UNAVAILABLE, service "[^"]*", service "(.*?)"/g,
   /it belongs to (?:Conveyor )?pipeline "(.*?)"(?:\. Only for|; choose a new name)/g,
+  /: stage ([^"]*?)\/[^"/]* keeps the copy of /g,
   /^no working replica has all partitions of: /g,
   /If its work is done, run "conveyor disable [^ "]+ /g,
 ];

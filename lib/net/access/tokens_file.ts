@@ -34,36 +34,54 @@ export interface Caller {
 /** Callers by the result of `tokenKey` or `certificateKey`. */
 export type Callers = ReadonlyMap<string, Caller>;
 
-/**
- * Parses a tokens file. InvalidArgument names `field` and the line. It never quotes the line, which
- * may hold a token by mistake.
- */
-export function parseTokensFile(field: string, text: string): Callers {
+export interface TokensFile {
+  /** Those of the valid lines. */
+  readonly callers: Callers;
+  /** Names the first invalid line. It never quotes the line, which may hold a token by mistake. */
+  readonly fault: string | undefined;
+}
+
+export function readTokensFile(text: string): TokensFile {
   const callers = new Map<string, Caller>();
+  let fault: string | undefined;
   for (const [at, line] of text.split("\n").entries()) {
     const content = line.replace(/(^|\s)#.*/s, "").trim();
     if (content === "") continue;
     const place = `line ${at + 1}`;
-    const [first = "", ...words] = content.split(/\s+/);
-    const [role, list] = first.split(/:(.*)/);
-    if (!isRole(role)) {
-      const rule = `must begin with a role: ${roles.join(", ")}`;
-      throw notAccepted(field, `${place} ${rule}`);
-    }
-    const broken = list === undefined ? undefined : brokenLimit(role, list);
-    if (broken !== undefined) throw notAccepted(field, `${place}: ${broken}`);
-    const entry = entryOf(words.join(" "));
-    if (entry === undefined) {
-      const rule = "must have sha256: with 64 hex digits, or cert: with a name";
-      throw notAccepted(field, `${place} ${rule}, after the role`);
-    }
-    if (callers.has(entry.key)) {
-      const rule = "repeats the token or certificate name of an earlier line";
-      throw notAccepted(field, `${place} ${rule}`);
-    }
-    callers.set(entry.key, callerOf(role, entry.name ?? place, list));
+    const entry = parseLine(content, place);
+    if (typeof entry === "string") fault ??= entry;
+    else if (callers.has(entry.key)) {
+      fault ??=
+        `${place} repeats the token or certificate name of an earlier line`;
+    } else callers.set(entry.key, entry.caller);
   }
+  return { callers, fault };
+}
+
+/** Throws InvalidArgument, which names `field`, if a line is invalid. */
+export function parseTokensFile(field: string, text: string): Callers {
+  const { callers, fault } = readTokensFile(text);
+  if (fault !== undefined) throw notAccepted(field, fault);
   return callers;
+}
+
+/** The caller of a line, or the rule that the line breaks. */
+function parseLine(
+  content: string,
+  place: string,
+): { readonly key: string; readonly caller: Caller } | string {
+  const [first = "", ...words] = content.split(/\s+/);
+  const [role, list] = first.split(/:(.*)/);
+  if (!isRole(role)) {
+    return `${place} must begin with a role: ${roles.join(", ")}`;
+  }
+  const broken = list === undefined ? undefined : brokenLimit(role, list);
+  if (broken !== undefined) return `${place}: ${broken}`;
+  const entry = entryOf(words.join(" "));
+  if (entry === undefined) {
+    return `${place} must have sha256: with 64 hex digits, or cert: with a name, after the role`;
+  }
+  return { key: entry.key, caller: callerOf(role, entry.name ?? place, list) };
 }
 
 /** The rule that a token of `role` would break with the patterns of `list`. Undefined if it breaks none. */

@@ -8,22 +8,34 @@ import {
   answerStalledMs,
   concurrentStreamsMax,
   handshakeTimeoutMs,
+  tlsConnectionWeight,
 } from "../limits.ts";
 import { codedError } from "./errors.ts";
 import { HeldBytes, type HoldingCall } from "./held_bytes.ts";
+import {
+  type CrowdConnection,
+  type CrowdOptions,
+  PortCrowd,
+} from "./port_crowd.ts";
 import { errorCodes, frameFlags } from "./protocol/codes.ts";
 import type { ReceivedHeaders, SentHeaders } from "./protocol/header_fields.ts";
 import type { StreamState } from "./protocol/stream_state.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import { Stream } from "./stream.ts";
 
+/** What all clients of a server can make it hold. */
+export interface PortBounds {
+  /** Received bytes of all calls that are not read. Above this, calls are ended. @default Infinity */
+  readonly heldBytesMax?: number | undefined;
+  /** Without it, connections and calls have no bound. */
+  readonly crowd?: CrowdOptions | undefined;
+}
+
 /** The options that grpc-js passes. With TLS, they also contain those of node:tls. */
-export interface ServerOptions extends SessionOptions {
+export interface ServerOptions extends SessionOptions, PortBounds {
   readonly settings?: { readonly maxConcurrentStreams?: number };
   /** Time without progress after which a complete answer is dropped, in ms. @default 300000 */
   readonly answerStalledMs?: number;
-  /** Received bytes of all calls that are not read. Above this, calls are ended. @default Infinity */
-  readonly heldBytesMax?: number;
 }
 
 /** The open sessions of this thread that `dismissClientsAt` has not reached. */
@@ -58,7 +70,13 @@ export function createSecureServer(
   });
   // Deno's node:tls does not close the connection after a failed handshake.
   server.on("tlsClientError", (_error, socket) => socket.destroy());
-  return served(server, "secureConnection", options);
+  const crowd = options.crowd && {
+    ...options.crowd,
+    connectionsMax: Math.ceil(
+      options.crowd.connectionsMax / tlsConnectionWeight,
+    ),
+  };
+  return served(server, "secureConnection", { ...options, crowd });
 }
 
 function served(server: Server, event: string, options: ServerOptions): Server {
@@ -66,24 +84,28 @@ function served(server: Server, event: string, options: ServerOptions): Server {
   const held = heldBytesMax < Infinity
     ? new HeldBytes(heldBytesMax)
     : undefined;
+  const crowd = options.crowd && new PortCrowd(options.crowd);
   server.on(event, (socket: Socket) => {
-    server.emit("session", new ServerSession(server, socket, options, held));
+    const session = new ServerSession(server, socket, options, held, crowd);
+    server.emit("session", session);
   });
   // grpc-js disables the timeout. Keepalive ends dead sessions instead.
   return Object.assign(server, { setTimeout: () => server });
 }
 
 /** A session with a client. */
-class ServerSession extends Session {
+class ServerSession extends Session implements CrowdConnection {
   readonly answerStalledMs: number;
   readonly #server: Server;
   readonly held: HeldBytes | undefined;
+  readonly #crowd: PortCrowd | undefined;
 
   constructor(
     server: Server,
     socket: Socket,
     options: ServerOptions,
-    held?: HeldBytes,
+    held: HeldBytes | undefined,
+    crowd: PortCrowd | undefined,
   ) {
     const maxConcurrentStreams = options.settings?.maxConcurrentStreams ??
       concurrentStreamsMax;
@@ -91,10 +113,17 @@ class ServerSession extends Session {
     this.answerStalledMs = options.answerStalledMs ?? answerStalledMs;
     this.#server = server;
     this.held = held;
+    this.#crowd = crowd;
     sessions.add(this);
+    crowd?.connected(this);
     this.once("close", () => {
       sessions.delete(this);
+      crowd?.disconnected(this);
     });
+  }
+
+  get calls(): number {
+    return this.streams.size;
   }
 
   override onRequest(
@@ -102,19 +131,34 @@ class ServerSession extends Session {
     headers: ReceivedHeaders,
     isEnd: boolean,
   ): void {
+    const stream = new ServerStream(this, state);
+    if (!this.#admits(stream, `${headers[":path"]}`)) return;
     this.#server.emit(
       "stream",
-      new ServerStream(this, state),
+      stream,
       headers,
       frameFlags.endHeaders | (isEnd ? frameFlags.endStream : 0),
     );
   }
+
+  /** Answers a call that it refuses. A surplus connection then closes, so that its client can try another server. */
+  #admits(stream: ServerStream, path: string): boolean {
+    const crowd = this.#crowd;
+    if (crowd === undefined) return true;
+    const refusal = crowd.callBegins(this, path);
+    if (refusal === undefined) {
+      stream.once("close", () => crowd.callEnded());
+      return true;
+    }
+    stream.shed(`${refusal}: call again later`);
+    if (!crowd.isAdmitted(this)) this.close();
+    return false;
+  }
 }
 
-const noRoom = {
-  "grpc-status": "14",
-  "grpc-message": "Too many messages wait: send this one again later",
-};
+const noRoom = "Too many messages wait: send this one again later";
+
+const unsupportedMediaType = 415;
 
 /** A call that a server answers. */
 class ServerStream extends Stream implements HoldingCall {
@@ -146,6 +190,12 @@ class ServerStream extends Stream implements HoldingCall {
     this.#held.note(this, waiting + (assembler?.heldBytes ?? 0));
   }
 
+  /** Sets the size of the latest message, if its reader has joined or decompressed it. */
+  countMessage(bytes: number): void {
+    this.#lastBytes = bytes;
+    this.onContent();
+  }
+
   override resume(): this {
     super.resume();
     this.onContent();
@@ -153,14 +203,15 @@ class ServerStream extends Stream implements HoldingCall {
   }
 
   /** Ends the call with UNAVAILABLE, after which every client tries again. A status cannot interrupt an answer. */
-  shed(): void {
+  shed(reason = noRoom): void {
     if (this.destroyed) return;
     if (this.writableEnded || this.state.outgoing.length > 0) {
       return this.close(errorCodes.enhanceYourCalm);
     }
-    if (this.#hasHeaders) return this.sendTrailers(noRoom);
+    const status = { "grpc-status": "14", "grpc-message": reason };
+    if (this.#hasHeaders) return this.sendTrailers(status);
     const headers = { ":status": 200, "content-type": "application/grpc" };
-    this.respond({ ...headers, ...noRoom }, { endStream: true });
+    this.respond({ ...headers, ...status }, { endStream: true });
   }
 
   /**
@@ -195,9 +246,11 @@ class ServerStream extends Stream implements HoldingCall {
     this.#hasHeaders = true;
     this.#waitsForTrailers = options.waitForTrailers === true;
     if (options.endStream) this.writableEnded = true;
+    // Deno 2.9.6 lacks the constant with which grpc-js refuses a request that is no gRPC call.
+    const isNoCall = headers[":status"] === undefined && ":status" in headers;
     this.session.connection.respond(
       this.state,
-      headers,
+      isNoCall ? { ":status": unsupportedMediaType } : headers,
       options.endStream === true,
     );
     this.checkEnd();

@@ -71,11 +71,7 @@ function handleUnary(
         context,
       );
       context.requireUnstopped();
-      const bytes = encodeAnswer(method, answer);
-      callback(
-        null,
-        context.limits ? context.limits.shownAnswer(bytes) : bytes,
-      );
+      callback(null, context.shownAnswer(encodeAnswer(method, answer)));
     } catch (error) {
       callback(answerError(method, error, context, report));
     } finally {
@@ -96,10 +92,8 @@ function handleStream(
       const writer = new MessageWriter(call, [
         "cancelled",
       ]);
-      const { limits } = context;
       for await (const answer of answersOf(method, handler, call, context)) {
-        const bytes = encodeAnswer(method, answer);
-        const shown = limits ? limits.shownAnswer(bytes) : bytes;
+        const shown = context.shownAnswer(encodeAnswer(method, answer));
         if (shown === undefined) continue;
         const written = writer.write(shown);
         // Waits only if the peer reads slowly, because each `await` costs time.
@@ -246,6 +240,14 @@ class ServerCallContext implements CallContext {
       this.#left = true;
       this.#abort(Code.Canceled, "the caller left");
     });
+  }
+
+  /** The answer as the caller's token may see it. Undefined if a stream must leave it out. */
+  shownAnswer(answer: Uint8Array): Uint8Array | undefined {
+    if (this.#gated === undefined) return answer;
+    const { withoutWords, limits } = this.#gated;
+    const bytes = withoutWords ? withoutWords(answer) : answer;
+    return limits ? limits.shownAnswer(bytes) : bytes;
   }
 
   get signal(): AbortSignal {

@@ -9,8 +9,9 @@ import { formOption, listenForm } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
 import { type Log, log as processLog } from "../../base/log.ts";
 import { systemCodeOf } from "../../base/platform.ts";
-import { dismissClientsAt } from "../http2/server.ts";
+import { dismissClientsAt, type PortBounds } from "../http2/server.ts";
 import { drainTimeoutMs } from "../limits.ts";
+import { decompressingInTurn } from "../runtime/compressed_calls.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { warnAboutRelease } from "../runtime/deno_release.ts";
 import { keepAccepting } from "../runtime/keep_accepting.ts";
@@ -38,12 +39,12 @@ export class RpcServer implements AsyncDisposable {
   #port = 0;
   #closing: Promise<void> | undefined;
 
-  /** `gate` sees each call before its handler, and can refuse it. Above `heldBytesMax` of unread messages, calls are ended. */
+  /** `gate` sees each call before its handler, and can refuse it. */
   constructor(
     options: RpcServerOptions | undefined,
     report: FaultReport,
     gate?: grpc.ServerInterceptor,
-    heldBytesMax: number = Infinity,
+    bounds: PortBounds = {},
     log: Log = processLog,
   ) {
     const limits = resolveRpcServerOptions(options);
@@ -51,8 +52,8 @@ export class RpcServer implements AsyncDisposable {
     this.#report = report;
     this.#server = new grpc.Server({
       ...limits,
-      ...{ heldBytesMax },
-      interceptors: gate ? [gate] : [],
+      ...bounds,
+      interceptors: [...gate ? [gate] : [], decompressingInTurn()],
     });
     if (options?.tls !== undefined) logRefusedHandshakes(this.#server);
     const { signal } = this.#accepting;

@@ -1,11 +1,11 @@
 /**
  * Lets a channel or a server use a compression that grpc-js lacks, such as zstd. Only the channels
- * and servers that ask for it are changed.
+ * and servers that ask for it are changed. Also bounds what the decompression of a server holds.
  */
 import { Buffer } from "node:buffer";
 import { CompressionFilterFactory } from "@grpc/grpc-js/build/src/compression-filter.js";
 import { prefixBytes } from "../../base/byte_pool.ts";
-import { asConveyorError } from "../../base/errors.ts";
+import { asConveyorError, Code } from "../../base/errors.ts";
 import type { grpc } from "./grpc.ts";
 
 export interface MessageCoding {
@@ -69,6 +69,11 @@ function withCoding(filter: Filter, coding: MessageCoding): Filter {
 }
 
 interface ServedCall {
+  /** A stream of this package's HTTP/2. */
+  readonly stream: {
+    readonly destroyed: boolean;
+    countMessage(bytes: number): void;
+  };
   decompressMessage(frame: Buffer, encoding: string): Buffer | Promise<Buffer>;
 }
 
@@ -83,6 +88,46 @@ export function decompressing(coding: MessageCoding): grpc.ServerInterceptor {
         : decompressMessage.call(served, frame, encoding);
     return call as grpc.ServerInterceptingCall;
   };
+}
+
+/**
+ * A gate with which a server decompresses one message at a time, and then counts its full size. A few KB can expand to
+ * the largest message. It must be the last gate, so that it covers `decompressing`.
+ */
+export function decompressingInTurn(): grpc.ServerInterceptor {
+  let turn: Promise<unknown> = Promise.resolve();
+  return (_, call) => {
+    const served = call as unknown as ServedCall;
+    const { decompressMessage } = served;
+    served.decompressMessage = (frame, encoding) => {
+      if (encoding === "identity") {
+        return decompressMessage.call(served, frame, encoding);
+      }
+      served.stream.countMessage(frame.length);
+      const expanded = turn.then(async () => {
+        requireOpen(served);
+        const message = await decompressMessage.call(served, frame, encoding);
+        served.stream.countMessage(message.length);
+        requireOpen(served);
+        return message;
+      });
+      turn = expanded.then(nextLoop, nextLoop);
+      return expanded;
+    };
+    return call as grpc.ServerInterceptingCall;
+  };
+}
+
+/** Between two messages, the process serves its other clients and frees memory. */
+function nextLoop(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
+
+/** The client has left, or the server has ended the call to save memory. */
+function requireOpen({ stream }: ServedCall): void {
+  if (stream.destroyed) {
+    throw { code: Code.Canceled, details: "The call is over" };
+  }
 }
 
 async function unpacked(frame: Buffer, coding: MessageCoding): Promise<Buffer> {

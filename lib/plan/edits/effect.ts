@@ -39,6 +39,8 @@ export interface Known {
   hasRun(plan: Plan, source: PlannedStage): boolean;
   /** The servers of a source with its secrets filled in. No line may show them. */
   serversOf(source: PlannedStage): readonly string[];
+  /** True while a reset sends settled records to this sink by its name. */
+  isRewound(stageId: string): boolean;
   /** The number of dead letters. */
   lettersAt(stageId: string): number;
 }

@@ -7,10 +7,8 @@
  * With `was: read`, the heir has the stored id `read`, and goes on at that position.
  */
 import { quote } from "../../base/errors.ts";
-import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import { Plan } from "../plan.ts";
-import { shownId } from "../shown_ids.ts";
 import {
   type Effect,
   type Known,
@@ -28,7 +26,7 @@ import {
   sourcesIn,
 } from "./inputs.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
-import { shellWord } from "../../base/option_words.ts";
+import { resetCommand } from "../rewind_checks.ts";
 
 export function sourceEffects(
   before: Plan,
@@ -273,9 +271,4 @@ function takeBackEffect(old: Source, heir: Source): Effect {
     // A source that started at the beginning has not read all that its heir has delivered already.
     skip: old.input.startsAtEnd ? skipOf(old, { heirId: id }) : undefined,
   };
-}
-
-function resetCommand({ plan, stage }: Source, to = "earliest"): string {
-  const sourceId = hostedName(shownId(plan.config), shownId(stage.config));
-  return `conveyor offsets reset ${shellWord(sourceId)} --to ${to} --yes`;
 }

@@ -21,6 +21,7 @@ export function stageEffects(
 ): readonly Effect[] {
   const added = plan.stages
     .filter(({ id }) => !before.stages.some((each) => each.id === id));
+  const addsBuffer = !before.config.buffer && plan.config.buffer;
   return before.stages.flatMap((old) => {
     const same = plan.stages.find(({ id }) => id === old.id);
     const heir = same
@@ -42,6 +43,12 @@ export function stageEffects(
     return [
       ...texts.map((text) => ({ text, advice: heir && wasAdvice(old, heir) })),
       ...dedupeEffects(old, same, heir, plan),
+      ...!same && known.isRewound(old.id)
+        ? [rewindEffect(old, heir, plan)]
+        : [],
+      ...same && addsBuffer && known.isRewound(old.id)
+        ? [bufferFault(old)]
+        : [],
       ...known.hasPosition(before, old) ? producerEffects(old, plan) : [],
     ];
   });
@@ -78,6 +85,30 @@ function dedupeEffects(
       nameOf(old)
     } remembers are left behind, because ${cause}. So repeats of earlier records pass`,
   }];
+}
+
+/** A sink that gets only the first part of a rewind has old values in place of newer ones. */
+function rewindEffect(
+  old: PlannedStage,
+  heir: PlannedStage | undefined,
+  plan: Plan,
+): Effect {
+  const harm = `the records that "offsets reset --only" still has for ${
+    nameOf(old)
+  } would reach no stage, so its target can keep old values`;
+  return heir ? wasFault(old, heir, plan, `Without "was", ${harm}`) : {
+    text: `Stage ${nameOf(old)} is removed, and ${harm}`,
+    advice: "If another stage takes its place, reset again for that stage",
+  };
+}
+
+/** A buffer does not store for which sinks a record is meant, so the rest of the rewind would not enter it. */
+function bufferFault(sink: PlannedStage): Effect {
+  const description =
+    `must not be added while "offsets reset --only" still has records for ${
+      nameOf(sink)
+    }, whose target would keep old values: apply again when "conveyor offsets" no longer names that stage`;
+  return { fault: { field: "buffer", description } };
 }
 
 /** The offsets of a named source belong to its name, whatever the id of its stage. */

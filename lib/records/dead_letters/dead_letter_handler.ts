@@ -43,8 +43,8 @@ import {
   lettersAtOnceMax,
 } from "../limits.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
-import type { LetterFilter } from "./letter.ts";
-import { letterGroups } from "./letter_groups.ts";
+import type { KeptLetter, LetterFilter } from "./letter.ts";
+import { findLetters } from "./letter_groups.ts";
 import { namedAtMs } from "./letter_id.ts";
 import { encodeLetter } from "./letter_message.ts";
 import {
@@ -85,7 +85,7 @@ export interface DeadLetterParts extends LetterReplayParts {
     & ReplayedLetters
     & Pick<
       KvDeadLetters,
-      "adopt" | "discard" | "list" | "put" | "slices" | "stats"
+      "adopt" | "discard" | "heldIds" | "list" | "put" | "slices" | "stats"
     >;
   /** Stores the dead letters of a pipeline. */
   readonly boundsOf: (pipelineId: string) => LetterBounds;
@@ -107,46 +107,49 @@ export class DeadLetterHandler implements Handlers<ServedMethods> {
     { signal }: Pick<CallContext, "signal">,
   ): AsyncGenerator<Uint8Array, void, void> {
     let sent = 0;
-    const { letters, messageBytesMax } = this.#parts;
+    const { letters } = this.#parts;
     for await (const letter of letters.list(filterOf(filter), pageToken)) {
       if (signal.aborted) return;
-      yield encodeLetter(letter, messageBytesMax);
+      yield this.#encode(letter);
       if (++sent === pageSize) return;
     }
   }
 
   get = async ({ deadLetterId }: GetDeadLetterRequest): Promise<Uint8Array> => {
     requiredString("dead_letter_id", deadLetterId);
-    const { letters, messageBytesMax } = this.#parts;
-    const letter = await letters.get(deadLetterId);
-    if (letter) return encodeLetter(letter, messageBytesMax);
+    const letter = await this.#parts.letters.get(deadLetterId);
+    if (letter) return this.#encode(letter);
     throw notStored(deadLetterId);
   };
+
+  #encode(letter: KeptLetter): Uint8Array {
+    const { letters, messageBytesMax } = this.#parts;
+    return encodeLetter(
+      letter,
+      messageBytesMax,
+      letters.heldIds.has(letter.id),
+    );
+  }
 
   replay(
     { filter, fromSource }: ReplayDeadLettersRequest,
     { signal }: Pick<CallContext, "signal">,
   ): AsyncIterable<MessageInit<ReplayResult>> {
-    const selected = selective("replay", filterOf(filter));
+    const selected = selective("replay", filter);
     return new LetterReplay(this.#parts, fromSource, signal).run(selected);
   }
 
-  async *search(
-    { filter, reason, text }: SearchDeadLettersRequest,
+  search(
+    { filter, ...query }: SearchDeadLettersRequest,
     { signal }: Pick<CallContext, "signal">,
-  ): AsyncGenerator<FoundDeadLetters, void, void> {
-    const query = { filter: filterOf(filter), reason, text };
-    for await (
-      const groups of letterGroups(this.#parts.letters, query, signal)
-    ) {
-      yield { groups };
-    }
+  ): AsyncIterable<FoundDeadLetters> {
+    return findLetters(this.#parts.letters, filterOf(filter), query, signal);
   }
 
   discard = async (
     { filter }: DiscardDeadLettersRequest,
-  ): Promise<DiscardResult> => {
-    const selected = selective("discard", filterOf(filter));
+  ): Promise<Pick<DiscardResult, "discarded">> => {
+    const selected = selective("discard", filter);
     const discarded = await this.#parts.letters.discard(selected);
     return { discarded: BigInt(discarded) };
   };
@@ -160,6 +163,7 @@ export class DeadLetterHandler implements Handlers<ServedMethods> {
     return {
       count: BigInt(count),
       bytes: BigInt(bytes),
+      inUse: await this.#countHeld(filterOf(filter)),
       ...oldestMs === undefined ? {} : { oldest: timestampOf(oldestMs) },
       ...newestMs === undefined ? {} : { newest: timestampOf(newestMs) },
       counts: counts.map((each) => ({ ...each, count: BigInt(each.count) })),
@@ -172,6 +176,14 @@ export class DeadLetterHandler implements Handlers<ServedMethods> {
         },
     };
   };
+
+  async #countHeld(filter: LetterFilter): Promise<bigint> {
+    const { letters } = this.#parts;
+    const ids = [...filter.ids ?? letters.heldIds]
+      .filter((id) => letters.heldIds.has(id));
+    if (ids.length === 0) return 0n;
+    return BigInt((await letters.stats({ ...filter, ids })).count);
+  }
 
   keep = async (
     { letters, expiries }: KeepDeadLettersRequest,
@@ -228,7 +240,9 @@ export function letterOf(letter: DeadLetter): FailedRecord {
     ...letter.sourceRecord &&
       { sourceRecord: recordCodec.encode(letter.sourceRecord) },
     ...letter.sentTo?.length && { sentTo: letter.sentTo },
+    ...letter.onlySinks?.length && { onlySinks: letter.onlySinks },
     ...letter.checksum && { checksum: letter.checksum },
+    ...letter.firstError && { firstError: letter.firstError },
     pipelineId: requiredString("letters.pipeline_id", letter.pipelineId),
     stageId: requiredString("letters.stage_id", letter.stageId),
     lineage: integerOption("letters.lineage", letter.lineage, 0, 0),
@@ -295,7 +309,11 @@ function timeOf(time: Timestamp): number {
 }
 
 /** Reads the filter. An empty one is InvalidArgument, as it would select everything by mistake. */
-function selective(what: string, filter: LetterFilter): LetterFilter {
+export function selective(
+  what: string,
+  given: ResolvedFilter | undefined,
+): LetterFilter {
+  const filter = filterOf(given);
   if (Object.keys(filter).some((key) => key !== "isInReach")) return filter;
   throw new ConveyorError(
     Code.InvalidArgument,

@@ -7,6 +7,7 @@
  *   room. If only some dead letters fit, these are stored and their records are settled.
  * - A held dead letter (`hold`) can be neither deleted nor held by others. If it fails again, it
  *   keeps its id: its first failed part waits in memory until `replace`, and further parts get new ids.
+ * - What is deleted also leaves the file, soon after and at the close.
  * - Expired dead letters are deleted, but not in the first ten minutes after a start, and not
  *   because of a clock that is wrong for less than that.
  *
@@ -20,7 +21,11 @@ import type {
 import { letterSliceMax } from "../limits.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { SteadyClock } from "../../base/steady_clock.ts";
-import type { Kv } from "../../metadata/store/kv.ts";
+import type { EndedLetters } from "./ended_letters.ts";
+import type { ErasingKv, LetterWrite } from "./erasing_kv.ts";
+import type { LetterNote } from "./letter_note.ts";
+import type { SpareShelf } from "./spare_shelf.ts";
+import { StoreSpares } from "./store_spares.ts";
 import type {
   KeptLetter,
   LetterFilter,
@@ -40,7 +45,10 @@ import { checkOpen } from "../../metadata/store/store_refusals.ts";
 
 /** The parts of a store. */
 export interface KvDeadLettersParts extends LetterIntakeParts {
-  readonly kv: Kv;
+  readonly kv: ErasingKv;
+  readonly note: LetterNote;
+  readonly shelf: SpareShelf;
+  readonly ended: EndedLetters;
   /** Name of the store in messages. */
   readonly place: string;
   readonly nodeId: number;
@@ -50,14 +58,26 @@ export interface KvDeadLettersParts extends LetterIntakeParts {
   readonly sinks: LetterSinkPort;
 }
 
+/** The other routers, which a change of the store can wait for. */
+export interface LetterCluster {
+  /** Rejects if new dead letters would get no spares. They are then not stored. */
+  beforeKeep(): Promise<void>;
+  /** Gets the pipelines of stored dead letters. Their `put` waits for it, and fails with it. */
+  afterKeep(pipelineIds: ReadonlySet<string>): Promise<void>;
+  /** A deletion waits for it. */
+  afterDelete(): Promise<void>;
+  /** Rejects unless the holder of the spares answers, and has all deletions so far. */
+  confirmDeletions(): Promise<void>;
+}
+
 export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   readonly storeId: string;
   /** The versionstamp of the commit that opened the store. */
   readonly firstStamp: string;
   readonly usage: Pick<LetterUsage, "changes" | "counts">;
   readonly expiry: LetterExpiry;
-  /** Gets the pipelines of stored dead letters. Their `put` waits for it, and fails with it. */
-  onKept: ((pipelineIds: ReadonlySet<string>) => Promise<void>) | undefined;
+  readonly spares: StoreSpares;
+  cluster: LetterCluster | undefined;
   readonly #parts: KvDeadLettersParts;
   readonly #writer: LetterWriter;
   readonly #reader: LetterReader;
@@ -74,13 +94,21 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     this.#reader = new LetterReader(kv, place, index, scheduler, parts.writer);
     this.#intake = new LetterIntake(parts);
     this.storeId = parts.storeId;
-    this.firstStamp = parts.writer.stamp;
+    this.firstStamp = kv.stamp;
     this.usage = index.usage;
     this.expiry = new LetterExpiry({
       clock: this.#clock,
       scheduler,
+      index,
       slices: () => this.slices(),
       removeExpired: () => this.#removeExpired(),
+    });
+    this.spares = new StoreSpares({
+      ...parts,
+      reader: this.#reader,
+      intake: this.#intake,
+      slices: () => this.#slices({}, "", () => -Infinity),
+      remove: (letters) => this.#remove(letters),
     });
   }
 
@@ -91,7 +119,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
 
   /** The versionstamp of the last commit. Each is a greater text than those before. */
   get stamp(): string {
-    return this.#writer.stamp;
+    return this.#parts.kv.stamp;
   }
 
   /** The highest stored id; empty if there is none. */
@@ -158,16 +186,25 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   }
 
   /** The data in memory of dead letters that `filter` selects, in ascending order and in slices. */
-  async *slices(
+  slices(
     filter: LetterFilter = {},
     after = "",
+  ): AsyncGenerator<readonly IndexedLetter[], void, void> {
+    return this.#slices(filter, after, this.#clock.expiryMs);
+  }
+
+  /** Leaves out the dead letters that have expired at the time of `expiryMs`. */
+  async *#slices(
+    filter: LetterFilter,
+    after: string,
+    expiryMs: () => number,
   ): AsyncGenerator<readonly IndexedLetter[], void, void> {
     const { index, scheduler } = this.#parts;
     for (let from: string | undefined = after; from !== undefined;) {
       checkOpen(this.#closing !== undefined);
       const slice = index.slice(
         filter,
-        this.#clock.expiryMs(),
+        expiryMs(),
         from,
         letterSliceMax,
       );
@@ -184,9 +221,10 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
 
   /** Number of dead letters that `filter` selects. */
   async stats(filter: LetterFilter = {}): Promise<LetterStats> {
+    const { index } = this.#parts;
     const tally = new LetterTally();
     for await (const letters of this.slices(filter)) {
-      tally.add(letters, this.#clock.nowMs());
+      tally.add(letters, (each) => index.expiryMsOf(each), this.#clock.nowMs());
     }
     return tally.stats();
   }
@@ -194,6 +232,10 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   /** Holds a dead letter, so that no other call can delete or hold it. Returns false if that is not possible. */
   hold(id: string): boolean {
     return this.#parts.index.hold(id);
+  }
+
+  get heldIds(): ReadonlySet<string> {
+    return this.#parts.index.heldIds;
   }
 
   /** Overwrites a held dead letter with the first failed part of its replay. All other parts must be settled. */
@@ -210,21 +252,33 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
 
   /** Deletes held dead letters, and releases them. */
   async settle(...ids: readonly string[]): Promise<void> {
-    checkOpen(this.#closing !== undefined);
-    await this.#remove(ids.flatMap((id) => this.#parts.index.get(id) ?? []));
+    await this.#remove(this.#indexed(ids), this.#parts.ended.add(ids));
+  }
+
+  /** Like `settle`, for dead letters that another router has now. */
+  async removeMoved(ids: readonly string[]): Promise<void> {
+    await this.#remove(this.#indexed(ids));
   }
 
   /**
    * Deletes the dead letters that `filter` selects, except held ones. Resolves with their number.
+   * Rejects if their spares would stay, because the loss of this disk would then bring them back.
    */
   async discard(filter: LetterFilter): Promise<number> {
+    await this.cluster?.confirmDeletions();
     let discarded = 0;
     for await (const letters of this.slices(filter)) {
       const free = letters.filter(({ id }) => this.hold(id));
-      await this.#remove(free);
+      await this.#remove(free, this.#parts.ended.add(free.map(({ id }) => id)));
       discarded += free.length;
     }
+    if (discarded > 0) await this.cluster?.confirmDeletions();
     return discarded;
+  }
+
+  /** Removes the bytes of all deleted dead letters and spares from the file now. */
+  erase(): Promise<void> {
+    return this.#parts.kv.erase();
   }
 
   /** Refuses new calls. Resolves when the running ones are done. Idempotent. */
@@ -242,7 +296,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     await this.expiry.close();
     await this.#reader.idle();
     await this.#writer.idle();
-    this.#parts.kv.close();
+    await this.#parts.kv.close();
   }
 
   async #keep(
@@ -250,35 +304,55 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     bounds: LetterBounds | undefined,
   ): Promise<number> {
     checkOpen(this.#closing !== undefined);
+    if (this.cluster) {
+      await this.cluster.beforeKeep();
+      checkOpen(this.#closing !== undefined);
+    }
     const count = await this.#intake.keep(letters, bounds);
-    await this.onKept?.(
+    await this.cluster?.afterKeep(
       new Set(letters.slice(0, count).map((each) => each.pipelineId)),
     );
     return count;
   }
 
-  /** Deletes dead letters that are held for this. */
-  async #remove(letters: readonly IndexedLetter[]): Promise<void> {
+  #indexed(ids: readonly string[]): IndexedLetter[] {
+    checkOpen(this.#closing !== undefined);
+    return ids.flatMap((id) => this.#parts.index.get(id) ?? []);
+  }
+
+  /** Deletes dead letters that are held for this, after the writes `first`. */
+  async #remove(
+    letters: readonly IndexedLetter[],
+    first: readonly LetterWrite[] = [],
+  ): Promise<void> {
     const { index } = this.#parts;
+    if (letters.length === 0) return;
     try {
-      await this.#writer.write(removalsOf(letters));
+      await this.#writer.write(removalsOf(letters, first));
       for (const { id } of letters) index.remove(id);
     } finally {
       for (const { id } of letters) this.release(id);
     }
+    await this.cluster?.afterDelete();
   }
 
-  async #removeExpired(): Promise<readonly IndexedLetter[]> {
+  async *#removeExpired(): AsyncGenerator<readonly IndexedLetter[]> {
     const { index } = this.#parts;
-    const over = index.expired(this.#clock.expiryMs(), letterSliceMax)
-      .filter(({ id }) => index.hold(id));
-    if (over.length > 0) await this.#remove(over);
-    return over;
+    for await (const letters of this.#slices({}, "", () => -Infinity)) {
+      const nowMs = this.#clock.expiryMs();
+      const over = letters.filter(({ id }) =>
+        index.isOver(id, nowMs) && index.hold(id)
+      );
+      await this.#remove(over);
+      yield over;
+    }
   }
 }
 
 function* removalsOf(
   letters: readonly IndexedLetter[],
+  first: readonly LetterWrite[],
 ): ReturnType<typeof removeWrites> {
+  yield* first;
   for (const { id, body } of letters) yield* removeWrites(id, body);
 }

@@ -18,7 +18,7 @@ export interface LetterHead {
   /** In ms since 1970. */
   readonly firstFailureMs: number;
   readonly lastFailureMs: number;
-  /** When the dead letter expires. */
+  /** The stored time of its expiry. `expiryMsOf` says whether it counts. */
   readonly expiresAtMs: number;
 }
 
@@ -30,7 +30,11 @@ export interface KeptLetter extends LetterHead {
   /** As in `FailedRecord`. */
   readonly sentTo?: readonly string[];
   /** As in `FailedRecord`. */
+  readonly onlySinks?: readonly string[];
+  /** As in `FailedRecord`. */
   readonly checksum?: number;
+  /** As in `FailedRecord`. */
+  readonly firstError?: string;
   /** The node that stores it. */
   readonly nodeId: number;
 }

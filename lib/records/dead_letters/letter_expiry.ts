@@ -12,16 +12,17 @@ import {
   letterSweepMs,
 } from "../limits.ts";
 import type { ExpiringLetters } from "./letter.ts";
-import type { IndexedLetter } from "./letter_index.ts";
+import type { IndexedLetter, LetterIndex } from "./letter_index.ts";
 import { withExpiring } from "./letter_tally.ts";
 
 export interface LetterExpiryParts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly index: Pick<LetterIndex, "expiryMsOf" | "mayExpire">;
   /** The dead letters that have not expired. */
   readonly slices: () => AsyncIterable<readonly IndexedLetter[]>;
-  /** Deletes some expired dead letters, and resolves with them. */
-  readonly removeExpired: () => Promise<readonly IndexedLetter[]>;
+  /** Deletes the expired dead letters, and yields them in slices. */
+  readonly removeExpired: () => AsyncIterable<readonly IndexedLetter[]>;
 }
 
 export class LetterExpiry {
@@ -65,11 +66,10 @@ export class LetterExpiry {
 
   /** Deletes all dead letters that have expired by now. */
   async removeExpired(): Promise<void> {
+    if (!this.#parts.index.mayExpire) return;
     const counts = new Map<string, number>();
     try {
-      while (!this.#isClosed) {
-        const removed = await this.#parts.removeExpired();
-        if (removed.length === 0) break;
+      for await (const removed of this.#parts.removeExpired()) {
         for (const { kind: { pipelineId } } of removed) {
           counts.set(pipelineId, (counts.get(pipelineId) ?? 0) + 1);
         }
@@ -110,13 +110,18 @@ export class LetterExpiry {
   }
 
   async #warn(): Promise<void> {
-    const { clock, slices } = this.#parts;
+    const { clock, index, slices } = this.#parts;
     const expiring = new Map<string, ExpiringLetters>();
-    for await (const letters of slices()) {
+    for await (const letters of index.mayExpire ? slices() : []) {
       const nowMs = clock.nowMs();
       for (const letter of letters) {
         const { pipelineId } = letter.kind;
-        const sum = withExpiring(expiring.get(pipelineId), letter, nowMs);
+        const sum = withExpiring(
+          expiring.get(pipelineId),
+          letter.lastFailureMs,
+          index.expiryMsOf(letter),
+          nowMs,
+        );
         if (sum) expiring.set(pipelineId, sum);
       }
     }

@@ -1,55 +1,62 @@
-/** Finds dead letters and groups them by reason. Only a search for a text reads their records. */
-import type { DeadLetterGroup } from "../../../proto/messages/dead_letters.ts";
+/** Finds dead letters and groups them by reason. Only a search for a text or a condition reads their records. */
+import type {
+  DeadLetterGroup,
+  FoundDeadLetters,
+  SearchDeadLettersRequest,
+} from "../../../proto/messages/dead_letters.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { LetterFilter } from "./letter.ts";
 import { type IndexedLetter, kindKey } from "./letter_index.ts";
-
-export interface LetterQuery {
-  readonly filter: LetterFilter;
-  /** An empty reason or text matches all. */
-  readonly reason: string;
-  readonly text: string;
-}
+import { type LetterMatch, letterMatch } from "./letter_match.ts";
 
 type Store = Pick<KvDeadLetters, "slices" | "list">;
 
-/** Yields the groups of each slice of the store. */
-export async function* letterGroups(
+interface Matches {
+  readonly found: readonly IndexedLetter[];
+  /** Why the test has failed, for each dead letter on which it has. */
+  readonly failures: readonly string[];
+}
+
+/** Yields a message for each slice of the store, and at least one. */
+export async function* findLetters(
   store: Store,
-  { filter, reason, text }: LetterQuery,
+  filter: LetterFilter,
+  { reason, text, where, after }: Omit<SearchDeadLettersRequest, "filter">,
   signal: AbortSignal,
-): AsyncGenerator<DeadLetterGroup[]> {
-  for await (const slice of store.slices(filter)) {
+): AsyncGenerator<FoundDeadLetters> {
+  const match = text || where ? letterMatch(text, where) : undefined;
+  for await (const slice of store.slices(filter, after)) {
     const some = slice.filter((each) => !reason || each.reason === reason);
-    const found = text ? await withText(store, some, text, signal) : some;
+    const { found, failures } = match
+      ? await matches(store, some, match, signal)
+      : { found: some, failures: [] };
     if (signal.aborted) return;
-    if (found.length === 0) continue;
-    yield Array.from(
-      Map.groupBy(found, ({ kind, reason }) => kindKey(kind) + reason).values(),
-      groupOf,
-    );
+    const groups = Map.groupBy(found, (it) => kindKey(it.kind) + it.reason);
+    yield {
+      groups: Array.from(groups.values(), groupOf),
+      where,
+      untested: failures.length,
+      untestedReason: failures[0] ?? "",
+    };
   }
 }
 
-async function withText(
+async function matches(
   store: Store,
   letters: readonly IndexedLetter[],
-  text: string,
+  match: LetterMatch,
   signal: AbortSignal,
-): Promise<readonly IndexedLetter[]> {
-  const sought = new RegExp(RegExp.escape(text), "iu");
-  const decoder = new TextDecoder(), found = new Set<string>();
-  const ids = letters.map(({ id }) => id);
-  for await (const { id, errorMessage, record } of store.list({ ids })) {
+): Promise<Matches> {
+  const found = new Set<string>();
+  const failures: string[] = [];
+  for await (const letter of store.list({ ids: letters.map(({ id }) => id) })) {
     if (signal.aborted) break;
-    // A serialized record has its payload, key and metadata unchanged.
-    if (
-      sought.test(id) || sought.test(errorMessage) ||
-      sought.test(decoder.decode(record))
-    ) found.add(id);
+    const verdict = match(letter);
+    if (verdict === true) found.add(letter.id);
+    else if (verdict !== false) failures.push(verdict);
   }
-  return letters.filter(({ id }) => found.has(id));
+  return { found: letters.filter(({ id }) => found.has(id)), failures };
 }
 
 function groupOf(letters: readonly IndexedLetter[]): DeadLetterGroup {

@@ -13,6 +13,13 @@ export function namedAtMs(id: string): number | undefined {
   return ms === undefined ? undefined : parseInt(ms, 16);
 }
 
+/** A sidecar ends its ids with a random number from here on, in place of a node id. */
+export const firstSidecarNumber = 2 ** 52;
+
+export function isNamedBySidecar(id: string): boolean {
+  return Number(id.slice(id.lastIndexOf("-") + 1)) >= firstSidecarNumber;
+}
+
 /** Creates the ids for one node, or for another process that names its own dead letters. */
 export class LetterIds {
   readonly #nodeId: number;

@@ -6,6 +6,7 @@
 import { OrderedTable } from "../../metadata/state/ordered_table.ts";
 import { letterReasonsSharedMax } from "../limits.ts";
 import type { LetterCount, LetterFilter, LetterHead } from "./letter.ts";
+import { expiryMsOf, type LetterAges } from "./letter_lifetime.ts";
 import { reasonOf } from "./letter_reason.ts";
 import { type LetterBody, storedBytes } from "./letter_record.ts";
 import { LetterUsage } from "./letter_usage.ts";
@@ -23,6 +24,7 @@ export interface IndexedLetter {
   readonly kind: LetterKind;
   readonly reason: string;
   readonly lastFailureMs: number;
+  /** As in `LetterHead`. */
   readonly expiresAtMs: number;
   readonly body: LetterBody;
   /** Its bytes in the store. */
@@ -48,8 +50,15 @@ export class LetterIndex {
   readonly #kinds: Map<string, Kind> = new Map();
   readonly #reasons: Map<string, string> = new Map();
   readonly #held: Set<string> = new Set();
-  /** No dead letter expires before this time. */
-  #nextExpiryMs = Infinity;
+  readonly #ageOf: LetterAges;
+  /** Gets the id of each dead letter that is added, replaced or removed. */
+  onChange: ((id: string) => void) | undefined;
+  /** Higher than the generation of each dead letter that it has had. */
+  nextGeneration = 1;
+
+  constructor(ageOf: LetterAges) {
+    this.#ageOf = ageOf;
+  }
 
   get count(): number {
     return this.#letters.size;
@@ -95,7 +104,8 @@ export class LetterIndex {
     };
     this.#letters.set(id, letter);
     this.usage.add(kind.pipelineId, bytes);
-    this.#nextExpiryMs = Math.min(this.#nextExpiryMs, expiresAtMs);
+    this.nextGeneration = Math.max(this.nextGeneration, body.generation + 1);
+    this.onChange?.(id);
   }
 
   /** Removes a dead letter. Returns false if there was none. */
@@ -106,6 +116,7 @@ export class LetterIndex {
     const kind = letter.kind as Kind;
     if (--kind.letters === 0) this.#kinds.delete(kindKey(kind));
     this.usage.remove(kind.pipelineId, letter.bytes);
+    this.onChange?.(id);
     return true;
   }
 
@@ -120,6 +131,10 @@ export class LetterIndex {
 
   release(id: string): void {
     this.#held.delete(id);
+  }
+
+  get heldIds(): ReadonlySet<string> {
+    return this.#held;
   }
 
   isHeld(id: string): boolean {
@@ -149,21 +164,14 @@ export class LetterIndex {
     return { letters, next: undefined };
   }
 
-  /** Up to `most` expired dead letters. */
-  expired(nowMs: number, most: number): readonly IndexedLetter[] {
-    if (nowMs < this.#nextExpiryMs) return [];
-    const over: IndexedLetter[] = [];
-    let nextMs = Infinity;
-    for (const letter of this.#letters.values()) {
-      if (!this.#isOver(letter, nowMs)) {
-        nextMs = Math.min(nextMs, letter.expiresAtMs);
-        continue;
-      }
-      over.push(letter);
-      if (over.length === most) return over;
-    }
-    this.#nextExpiryMs = nextMs;
-    return over;
+  /** Infinity if the dead letter never expires. */
+  expiryMsOf(letter: IndexedLetter): number {
+    return expiryMsOf(letter, this.#ageOf(letter.kind.pipelineId));
+  }
+
+  /** True if a pipeline with dead letters has a `max_age`. */
+  get mayExpire(): boolean {
+    return this.usage.counts().some(([id]) => this.#ageOf(id) !== undefined);
   }
 
   /** Those after the id `after`, ascending. */
@@ -186,8 +194,8 @@ export class LetterIndex {
     return letter === undefined || this.#isOver(letter, nowMs);
   }
 
-  #isOver({ id, expiresAtMs }: IndexedLetter, nowMs: number): boolean {
-    return expiresAtMs <= nowMs && !this.#held.has(id);
+  #isOver(letter: IndexedLetter, nowMs: number): boolean {
+    return this.expiryMsOf(letter) <= nowMs && !this.#held.has(letter.id);
   }
 
   #reasonOf({ errorMessage }: LetterHead): string {

@@ -4,6 +4,8 @@ import type { FailedRecord, LetterBounds } from "../flow/ports.ts";
 import { headOf, type LetterHead } from "./letter.ts";
 import type { LetterIds } from "./letter_id.ts";
 import type { LetterIndex } from "./letter_index.ts";
+import { storedExpiryMs } from "./letter_lifetime.ts";
+import type { LetterNote } from "./letter_note.ts";
 import {
   bodyOf,
   keepWrites,
@@ -25,11 +27,8 @@ export interface LetterIntakeParts {
   /** The contents of the KV. */
   readonly index: LetterIndex;
   readonly ids: LetterIds;
-  /** Higher than every number in the KV. */
-  readonly generation: number;
+  readonly note: Pick<LetterNote, "generation">;
   readonly bounds: LetterRoomBounds;
-  /** Retention time if the pipeline sets none. */
-  readonly ageMs: number;
 }
 
 /** The id of a dead letter, kept for repeated puts. */
@@ -52,15 +51,21 @@ interface Draft {
 export class LetterIntake {
   /** The first failed part of each running replay, by the id of its held dead letter. */
   readonly replacements: Map<string, FailedRecord> = new Map();
+  /** Gets each dead letter that its caller waits for, right after it is in the index. */
+  onKept:
+    | ((head: LetterHead, body: LetterBody, record: Uint8Array) => void)
+    | undefined;
   readonly #parts: LetterIntakeParts;
   readonly #room: LetterRoom;
   readonly #places: WeakMap<FailedRecord, Place> = new WeakMap();
-  #generation: number;
 
   constructor(parts: LetterIntakeParts) {
     this.#parts = parts;
     this.#room = new LetterRoom(parts.index, parts.bounds, parts.clock);
-    this.#generation = parts.generation;
+  }
+
+  get isShut(): boolean {
+    return this.#room.isShut;
   }
 
   /** Refuses new dead letters for this time. Resolves when the running writes are in the index. */
@@ -73,19 +78,22 @@ export class LetterIntake {
   /**
    * Stores as many of the dead letters as there is room for. Resolves with their number, at least
    * one. Without `bounds`, only the limits of the store apply, and it stores all or none.
+   * With `isRescue`, no limit applies.
    */
   async keep(
     letters: readonly FailedRecord[],
     bounds: LetterBounds | undefined,
+    isRescue = false,
   ): Promise<number> {
     const { index, writer } = this.#parts;
-    const { drafts, count, refusal } = this.#admit(letters, bounds);
+    const { drafts, count, refusal } = this.#admit(letters, bounds, isRescue);
     try {
       if (refusal && (count === 0 || !bounds)) throw refusal;
       await writer.write(writesOf(drafts));
       for (const { head, body, record, place } of drafts) {
         index.add(head, body, numberHashOf(record));
         place.kept = true;
+        if (!isRescue) this.onKept?.(head, body, record);
       }
     } finally {
       for (const { head, body, old } of drafts) {
@@ -100,20 +108,20 @@ export class LetterIntake {
   #admit(
     letters: readonly FailedRecord[],
     bounds: LetterBounds | undefined,
+    isRescue: boolean,
   ): {
     readonly drafts: readonly Draft[];
     readonly count: number;
     readonly refusal: Refusal;
   } {
-    const { index, ageMs, clock } = this.#parts;
+    const { index, clock } = this.#parts;
     const drafts: Draft[] = [];
     for (const [count, letter] of letters.entries()) {
       if (letter.keptAs && index.get(letter.keptAs)) continue;
       const place = this.#placeOf(letter);
       if (place.kept) continue;
       const expiresAtMs = letter.expiresAtMs ??
-        Math.max(letter.lastFailureMs, clock.nowMs()) +
-          (bounds?.ageMsMax ?? ageMs);
+        storedExpiryMs(letter.lastFailureMs, clock.nowMs(), bounds?.ageMsMax);
       if (this.#holdBack(letter, expiresAtMs)) {
         place.kept = true;
         continue;
@@ -129,7 +137,7 @@ export class LetterIntake {
         const refusal = bounds
           ? this.#room.refusalOfOne(pipelineId, bytes, bounds.recordsMax)
           : this.#room.refusalOfStore(bytes);
-        if (refusal) {
+        if (refusal && !isRescue) {
           // It was not written before, so it gets its id now.
           this.#places.delete(letter);
           return { drafts, count, refusal };
@@ -161,9 +169,9 @@ export class LetterIntake {
   #placeOf(letter: FailedRecord): Place {
     let place = this.#places.get(letter);
     if (place === undefined) {
-      const { ids, clock } = this.#parts;
+      const { ids, clock, note } = this.#parts;
       const id = letter.replaces ?? letter.keptAs ?? ids.next(clock.nowMs());
-      place = { id, generation: this.#generation++, kept: false };
+      place = { id, generation: note.generation++, kept: false };
       this.#places.set(letter, place);
     }
     return place;

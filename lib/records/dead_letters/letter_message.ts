@@ -1,7 +1,7 @@
 /**
  * Writes a stored dead letter as a message. With its history it is larger than its record was. If
- * it exceeds the message limit, the record is left out: otherwise no dead letter after it could be
- * listed.
+ * it exceeds the message limit, the source's record is left out, and then the record: otherwise no
+ * dead letter after it could be listed.
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
@@ -13,32 +13,36 @@ import type { KeptLetter } from "./letter.ts";
 
 const message = codecNamed<DeadLetter>("conveyor.router.DeadLetter");
 
-/**
- * The DeadLetter in at most `bytesMax` bytes. If the record is too large, the message has only its
- * id.
- */
+/** The DeadLetter in at most `bytesMax` bytes. A record that is left out keeps only its id. */
 export function encodeLetter(
   letter: KeptLetter,
   bytesMax: number,
+  isInUse = false,
 ): Uint8Array {
-  const decoded = recordCodec.decode(letter.record);
-  const whole = message.encode(messageOf(letter, decoded));
-  if (whole.length <= bytesMax) return whole;
+  const record = recordCodec.decode(letter.record);
+  const plain = { ...messageOf(letter, record), ...isInUse && { isInUse } };
+  const { sourceRecord: source } = letter;
+  if (source) {
+    const sourceRecord = recordCodec.decode(source);
+    const whole = message.encode({ ...plain, sourceRecord });
+    if (whole.length <= bytesMax) return whole;
+  }
+  const short = {
+    ...plain,
+    ...source && { omittedSourceBytes: BigInt(source.length) },
+  };
+  const withRecord = message.encode(short);
+  if (withRecord.length <= bytesMax) return withRecord;
   return message.encode({
-    ...messageOf(letter, { ...decoded.id && { id: decoded.id } }),
+    ...short,
+    record: { ...record.id && { id: record.id } },
     omittedBytes: BigInt(letter.record.length),
   });
 }
 
 /** The DeadLetter with all that a replay needs, for a file. */
 export function wholeLetter(letter: KeptLetter): DeadLetter {
-  const { sourceRecord, sentTo = [], checksum } = letter;
-  return {
-    ...message.decode(encodeLetter(letter, Infinity)),
-    ...sourceRecord && { sourceRecord: recordCodec.decode(sourceRecord) },
-    sentTo: [...sentTo],
-    ...checksum && { checksum },
-  };
+  return message.decode(encodeLetter(letter, Infinity));
 }
 
 function messageOf(
@@ -47,6 +51,7 @@ function messageOf(
 ): MessageInit<DeadLetter> {
   const { id, nodeId, firstFailureMs, lastFailureMs, lineage } = letter;
   const { pipelineId, stageId, errorCode, errorMessage, attempts } = letter;
+  const { sentTo = [], onlySinks = [], checksum, firstError } = letter;
   return {
     deadLetterId: id,
     record,
@@ -59,5 +64,9 @@ function messageOf(
     lastFailure: timestampOf(lastFailureMs),
     nodeId: BigInt(nodeId),
     lineage,
+    sentTo: [...sentTo],
+    onlySinks: [...onlySinks],
+    ...checksum && { checksum },
+    ...firstError && { firstError },
   };
 }

@@ -5,7 +5,7 @@
 import { messageOf } from "../../base/errors.ts";
 import { letterReadBytesAtOnce, letterReadsAtOnce } from "../limits.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
-import type { Kv } from "../../metadata/store/kv.ts";
+import type { ErasingKv } from "./erasing_kv.ts";
 import type { LetterHead } from "./letter.ts";
 import type { IndexedLetter, LetterIndex } from "./letter_index.ts";
 import {
@@ -24,7 +24,7 @@ import type { LetterWriter } from "./letter_writer.ts";
 export type ReadLetter = LetterHead & LetterRecords;
 
 export class LetterReader {
-  readonly #kv: Kv;
+  readonly #kv: Pick<ErasingKv, "get">;
   readonly #place: string;
   readonly #index: LetterIndex;
   readonly #scheduler: Scheduler;
@@ -32,7 +32,7 @@ export class LetterReader {
   readonly #reads: Set<Promise<unknown>> = new Set();
 
   constructor(
-    kv: Kv,
+    kv: Pick<ErasingKv, "get">,
     place: string,
     index: LetterIndex,
     scheduler: Scheduler,
@@ -114,10 +114,10 @@ export class LetterReader {
 }
 
 /** Groups dead letters that are read at once. */
-export function* portions(
-  letters: readonly IndexedLetter[],
+export function* portions<Letter extends Pick<IndexedLetter, "bytes">>(
+  letters: readonly Letter[],
   most = letterReadsAtOnce,
-): Generator<readonly IndexedLetter[], void, void> {
+): Generator<readonly Letter[], void, void> {
   let from = 0;
   let bytes = 0;
   for (const [at, letter] of letters.entries()) {

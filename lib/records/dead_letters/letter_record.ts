@@ -2,6 +2,7 @@
  * The values of a dead letter in the KV:
  *
  *     ["m", "id"]                      owner and format
+ *     ["m", "note"]                    see letter_note.ts
  *     ["d", id]                        the head: everything but the record, or with a small record
  *     ["p", id, generation, part]      a larger record, in parts
  *     ["w", id, generation]            an intent: parts that may have no head, to be deleted at the start
@@ -11,7 +12,7 @@
  */
 import { kvKeyBytes, kvValueBytesMax } from "../../metadata/limits.ts";
 import { letterInlineBytesMax } from "../limits.ts";
-import type { KvWrite } from "../../metadata/store/kv_batch.ts";
+import type { LetterWrite } from "./erasing_kv.ts";
 import type { LetterHead } from "./letter.ts";
 import {
   joinBytes,
@@ -87,7 +88,7 @@ export function* keepWrites(
   body: LetterBody,
   record: Uint8Array,
   old: LetterBody | undefined,
-): Generator<KvWrite, void, void> {
+): Generator<LetterWrite, void, void> {
   const { id } = head;
   if (body.parts > 0) yield intent(id, body);
   for (let part = 0; part < body.parts; part++) {
@@ -97,7 +98,8 @@ export function* keepWrites(
     };
   }
   if (old && old.parts > 0) yield intent(id, old);
-  yield { key: headKey(id), value: encodeHead(head, body, record) };
+  const value = encodeHead(head, body, record);
+  yield { key: headKey(id), value, erases: old !== undefined };
   if (body.parts > 0) yield remove(intentKey(id, body.generation));
   if (old) yield* partRemovals(id, old);
 }
@@ -106,9 +108,9 @@ export function* keepWrites(
 export function* removeWrites(
   id: string,
   body: LetterBody,
-): Generator<KvWrite, void, void> {
+): Generator<LetterWrite, void, void> {
   if (body.parts > 0) yield intent(id, body);
-  yield remove(headKey(id));
+  yield { ...remove(headKey(id)), erases: true };
   yield* partRemovals(id, body);
 }
 
@@ -116,20 +118,20 @@ export function* removeWrites(
 export function* partRemovals(
   id: string,
   { generation, parts }: Pick<LetterBody, "generation" | "parts">,
-): Generator<KvWrite, void, void> {
+): Generator<LetterWrite, void, void> {
   if (parts === 0) return;
   for (let part = 0; part < parts; part++) {
-    yield remove(partKey(id, generation, part));
+    yield { ...remove(partKey(id, generation, part)), erases: true };
   }
   yield remove(intentKey(id, generation));
 }
 
 /** Deletes only the intent: a head owns the parts. */
-export function intentRemoval(id: string, generation: number): KvWrite {
+export function intentRemoval(id: string, generation: number): LetterWrite {
   return remove(intentKey(id, generation));
 }
 
-function intent(id: string, { generation, parts }: LetterBody): KvWrite {
+function intent(id: string, { generation, parts }: LetterBody): LetterWrite {
   const value = seal(
     openRecord(recordKind.letterIntent)
       .string(id).uint64(generation).uint64(parts),
@@ -137,7 +139,7 @@ function intent(id: string, { generation, parts }: LetterBody): KvWrite {
   return { key: intentKey(id, generation), value };
 }
 
-function remove(key: Deno.KvKey): KvWrite {
+function remove(key: Deno.KvKey): LetterWrite {
   return { key, value: undefined };
 }
 
@@ -217,6 +219,12 @@ function encodeHead(
       .uint64(body.bytes)
       .bytes(body.parts === 0 ? record : none),
   );
+}
+
+/** A dead letter as a head that has its record, whatever the size. That is the form of a spare. */
+export function encodeWhole(head: LetterHead, record: Uint8Array): Uint8Array {
+  const body = { generation: 0, parts: 0, bytes: record.length };
+  return encodeHead(head, body, record);
 }
 
 /** Decodes the head of the dead letter `id`. RecordError if it is damaged or misplaced. */

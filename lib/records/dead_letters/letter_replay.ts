@@ -1,6 +1,6 @@
 /**
  * Replays dead letters, a limited number at a time. A dead letter is deleted or replaced only when all parts of
- * its record are settled. If the caller leaves, no further ones are started, and those in flight finish.
+ * its record are settled. If the signal aborts, no further ones are started, and those in flight finish.
  *
  * Several dead letters can be made of one source record. A replay from the source sends that record
  * once, and its outcome counts for all of them.
@@ -153,7 +153,8 @@ export class LetterReplay {
     const read = await Promise.all(some.map(async (held) => {
       const { id } = held;
       if (!letters.hold(id)) {
-        this.#results.push(refused(id, "it is in use by another call"));
+        const result = refused(id, "another replay or call has it");
+        this.#results.push({ ...result, isInUse: true });
         return [];
       }
       try {
@@ -179,10 +180,12 @@ export class LetterReplay {
   }
 
   #prepare(held: Held, letter: KeptLetter): Read {
-    const replay = replayOf(
-      this.#parts.mend?.(letter) ?? letter,
-      this.#fromSource,
-    );
+    const { stageId, lineage, errorCode, errorMessage, firstError } = letter;
+    const errors = { errorCode, errorMessage, ...firstError && { firstError } };
+    const replay = {
+      ...replayOf(this.#parts.mend?.(letter) ?? letter, this.#fromSource),
+      cause: { stageId, lineage, ...errors },
+    };
     const digest = this.#fromSource && replay.lineage === sourceLineage
       ? createHash("sha256").update(`${replay.pipelineId}\0`)
         .update(replay.record).digest("base64")
@@ -319,6 +322,7 @@ function replayOf(letter: MendedLetter, fromSource: boolean): Replay {
     attempts,
     firstFailureMs,
     ...letter.checksum && { checksum: letter.checksum },
+    ...letter.onlySinks && { onlySinks: letter.onlySinks },
   };
   if (!fromSource) {
     return {

@@ -37,6 +37,10 @@ export class LetterRoom {
     this.#clock = clock;
   }
 
+  get isShut(): boolean {
+    return this.#clock.monotonicMs() < this.#shutUntilMs;
+  }
+
   /** Refuses all new dead letters for this time. */
   shut(ms: number): void {
     this.#shutUntilMs = this.#clock.monotonicMs() + ms;
@@ -73,7 +77,7 @@ export class LetterRoom {
   refusalOfStore(bytes: number): Refusal {
     const { lettersMax, bytesMax } = this.#bounds;
     const all = this.#used();
-    if (this.#clock.monotonicMs() < this.#shutUntilMs) {
+    if (this.isShut) {
       return noRoom("any pipeline", "the router is being removed", "");
     }
     const reason = all.count >= lettersMax

@@ -34,7 +34,9 @@ export async function lettersOf(
         record,
         sourceRecord: _,
         sentTo: _sentTo,
+        onlySinks: _onlySinks,
         checksum: _checksum,
+        firstError: _firstError,
         ...head
       } = letter;
       indexed.numberHash = numberHashOf(record);

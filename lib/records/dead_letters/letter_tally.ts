@@ -20,10 +20,19 @@ export class LetterTally {
    */
   readonly #kinds: Map<LetterKind, number> = new Map();
 
-  add(letters: readonly IndexedLetter[], nowMs: number): void {
+  add(
+    letters: readonly IndexedLetter[],
+    expiryMsOf: (letter: IndexedLetter) => number,
+    nowMs: number,
+  ): void {
     for (const letter of letters) {
       const { bytes, kind, lastFailureMs: ms } = letter;
-      this.#expiring = withExpiring(this.#expiring, letter, nowMs);
+      this.#expiring = withExpiring(
+        this.#expiring,
+        ms,
+        expiryMsOf(letter),
+        nowMs,
+      );
       this.#count++;
       this.#bytes += bytes;
       if (this.#oldestMs === undefined || ms < this.#oldestMs) {
@@ -62,9 +71,11 @@ export class LetterTally {
 /** Adds the dead letter to the sum if it expires soon. */
 export function withExpiring(
   sum: ExpiringLetters | undefined,
-  { lastFailureMs, expiresAtMs }: IndexedLetter,
+  lastFailureMs: number,
+  expiresAtMs: number,
   nowMs: number,
 ): ExpiringLetters | undefined {
+  if (expiresAtMs === Infinity) return sum;
   const share = (expiresAtMs - lastFailureMs) * letterWarningShare;
   if (expiresAtMs - nowMs > Math.max(share, letterWarningMsMin)) return sum;
   const { count = 0, firstMs = Infinity } = sum ?? {};

@@ -4,46 +4,35 @@
  * commit. If a commit fails, it is unknown what is on the disk. Callers get the error and may
  * repeat the request, as it writes the same values to the same keys.
  */
-import { invariant } from "../../base/invariant.ts";
-import { KvBatch, type KvWrite } from "../../metadata/store/kv_batch.ts";
-import { identityKey } from "../../metadata/store/kv_keys.ts";
-import type { Kv } from "../../metadata/store/kv.ts";
-import { writeFailed } from "../../metadata/store/write_failed.ts";
+import type { KvBatch } from "../../metadata/store/kv_batch.ts";
+import { letterStampingBytesMax } from "../limits.ts";
+import { type ErasingKv, letterBatch, type LetterWrite } from "./erasing_kv.ts";
 
 interface Job {
-  readonly writes: Iterator<KvWrite, void, void>;
+  readonly writes: Iterator<LetterWrite, void, void>;
   /** Encoded, but not yet in a commit. */
-  next: KvWrite | undefined;
+  next: LetterWrite | undefined;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** Additions to every commit. */
-export interface LetterStamping {
-  /**
-   * The identity record. Each commit writes it again, so that its versionstamp is the latest one.
-   */
-  readonly identity: Uint8Array;
-  /** Called with the versionstamp of each finished commit. */
-  readonly committed: (stamp: string) => void;
+interface Commit {
+  readonly batch: KvBatch;
+  erases: boolean;
 }
 
 export class LetterWriter {
-  /** The versionstamp of the last commit. */
-  stamp = "";
-  readonly #kv: Kv;
-  readonly #stamping: LetterStamping;
+  readonly #kv: Pick<ErasingKv, "commit">;
   #jobs: Job[] = [];
   #last: Promise<void> | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(kv: Kv, stamping: LetterStamping) {
+  constructor(kv: Pick<ErasingKv, "commit">) {
     this.#kv = kv;
-    this.#stamping = stamping;
   }
 
   /** Makes the writes in order. Resolves when all are durable. */
-  write(writes: Iterable<KvWrite>): Promise<void> {
+  write(writes: Iterable<LetterWrite>): Promise<void> {
     this.#last = new Promise((resolve, reject) => {
       const iterator = writes[Symbol.iterator]() as Job["writes"];
       this.#jobs.push({ writes: iterator, next: undefined, resolve, reject });
@@ -70,18 +59,16 @@ export class LetterWriter {
   }
 
   async #commit(): Promise<void> {
-    const batch = new KvBatch();
+    const commit: Commit = { batch: letterBatch(), erases: false };
     let begun = 0;
     let ended = 0;
     try {
       for (const job of this.#jobs) {
         begun++;
-        if (!fill(batch, job)) break;
+        if (!fill(commit, job)) break;
         ended++;
       }
-      batch.set(identityKey, this.#stamping.identity);
-      this.stamp = await commit(this.#kv, batch);
-      this.#stamping.committed(this.stamp);
+      await this.#kv.commit(commit.batch.writes, commit.erases);
     } catch (error) {
       for (const { reject } of this.#jobs.splice(0, begun)) reject(error);
       return;
@@ -91,32 +78,20 @@ export class LetterWriter {
 }
 
 /** Adds writes of the job to the batch. Returns true if it has added the last one. */
-function fill(batch: KvBatch, job: Job): boolean {
+function fill(commit: Commit, job: Job): boolean {
+  const { batch } = commit;
   for (;;) {
     if (job.next === undefined) {
       const { done, value } = job.writes.next();
       if (done) return true;
       job.next = value;
     }
-    const { key, value } = job.next;
-    if (!batch.fits(1, value?.length ?? 0)) return false;
+    const { key, value, erases } = job.next;
+    const bytes = (value?.length ?? 0) + letterStampingBytesMax;
+    if (!batch.fits(2, bytes)) return false;
+    if (erases) commit.erases = true;
     if (value === undefined) batch.delete(key);
     else batch.set(key, value);
     job.next = undefined;
-  }
-}
-
-/** Commits the writes. Resolves with the versionstamp. */
-async function commit(kv: Kv, { writes }: KvBatch): Promise<string> {
-  let atomic = kv.atomic();
-  for (const { key, value } of writes) {
-    atomic = value === undefined ? atomic.delete(key) : atomic.set(key, value);
-  }
-  try {
-    const result = await atomic.commit();
-    invariant(result.ok, "a commit without a check was refused");
-    return result.versionstamp;
-  } catch (error) {
-    throw writeFailed("the dead letters", error);
   }
 }

@@ -8,8 +8,6 @@ import { type Clock, systemClock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import {
-  deadLetterAgeMs,
-  deadLetterAgeMsMax,
   deadLetterBytesMax,
   deadLettersMax,
   pipelineLettersMax,
@@ -32,6 +30,11 @@ import {
   openKvFile,
   usable,
 } from "../../metadata/store/kv_file.ts";
+import { EndedLetters } from "./ended_letters.ts";
+import { ErasingKv, type LetterWrite } from "./erasing_kv.ts";
+import type { LetterAges } from "./letter_lifetime.ts";
+import { type LetterNote, readNote } from "./letter_note.ts";
+import { SpareShelf } from "./spare_shelf.ts";
 import { LetterIds } from "./letter_id.ts";
 import { LetterIndex } from "./letter_index.ts";
 import { damagedLetters } from "./letter_reader.ts";
@@ -62,8 +65,7 @@ export interface OpenKvDeadLettersOptions {
   readonly bytesMax?: number;
   /** Largest number for a pipeline that sets no limit. @default 100000 */
   readonly pipelineLettersMax?: number;
-  /** Retention time for a pipeline that sets none, in ms. @default 30 days */
-  readonly ageMs?: number;
+  readonly ageOf: LetterAges;
   /** @default the clock of the machine */
   readonly clock?: Clock;
   /** @default the timers of the runtime */
@@ -96,13 +98,6 @@ export async function openKvDeadLetters(
       1,
     ),
   };
-  const ageMs = integerOption(
-    "ageMs",
-    options.ageMs,
-    deadLetterAgeMs,
-    1,
-    deadLetterAgeMsMax,
-  );
   const place = `dead letters of data directory ${JSON.stringify(directory)}`;
   const where: KvFile = {
     directory,
@@ -119,18 +114,19 @@ export async function openKvDeadLetters(
       kv.close();
       kv = await openKvFile(where);
     }
-    const found = await recover(kv, place, identity);
+    const scheduler = options.scheduler ?? systemScheduler;
+    const index = new LetterIndex(options.ageOf);
+    const found = await recover(kv, place, identity, index, scheduler);
     return new KvDeadLetters({
       ...found,
-      kv,
+      index,
       place,
       nodeId: identity.nodeId,
       ids: new LetterIds(identity.nodeId, found.lastId),
       bounds,
-      ageMs,
       sinks: options.sinks,
       clock: options.clock ?? systemClock,
-      scheduler: options.scheduler ?? systemScheduler,
+      scheduler,
     });
   } catch (error) {
     kv.close();
@@ -172,22 +168,27 @@ interface Intent {
 interface FoundLetters {
   readonly storeId: string;
   readonly writer: LetterWriter;
-  readonly index: LetterIndex;
+  readonly kv: ErasingKv;
+  readonly note: LetterNote;
+  readonly shelf: SpareShelf;
+  readonly ended: EndedLetters;
   readonly lastId: string | undefined;
-  readonly generation: number;
 }
 
 async function recover(
   kv: MarkedKv,
   place: string,
   identity: NodeIdentity,
+  index: LetterIndex,
+  scheduler: Scheduler,
 ): Promise<FoundLetters> {
   let at = "its identity";
   try {
     const owner = await ownerOf(kv, place, identity);
-    const index = new LetterIndex();
+    at = "its note";
+    const note = await readNote(kv);
     let lastId: string | undefined;
-    let generation = 0;
+    let generation = note.generation - 1;
     for await (const { key, value } of readAll(kv, headsKey)) {
       const [, id] = key;
       at = `dead letter ${String(id)}`;
@@ -206,9 +207,19 @@ async function recover(
       generation = Math.max(generation, number);
     }
     const storeId = owner?.storeId || crypto.randomUUID();
-    const writer = await claim(kv, identity, storeId, owner);
-    await clearUp(writer, index, intents);
-    return { storeId, writer, index, lastId, generation: generation + 1 };
+    const incarnation = (owner?.incarnation ?? 0) + 1;
+    note.generation = generation + 1;
+    index.nextGeneration = note.generation;
+    const claimed = { ...identity, incarnation, storeId };
+    const own = claim(kv, claimed, note, scheduler);
+    const writer = new LetterWriter(own), shelf = new SpareShelf(own, writer);
+    at = "a spare";
+    const leftovers = await shelf.load((prefix) => readAll(kv, prefix));
+    at = "the id of a deleted dead letter";
+    const ended = new EndedLetters();
+    await ended.load((prefix) => readAll(kv, prefix));
+    await writer.write([...leftovers, ...clearUp(index, intents)]);
+    return { storeId, kv: own, note, writer, shelf, ended, lastId };
   } catch (error) {
     if (!(error instanceof RecordError)) throw error;
     throw lost(place, `${at} ${error.message}`, error);
@@ -249,36 +260,35 @@ async function ownerOf(
   return owner;
 }
 
-/** Writes the identity. Returns the writer, which repeats that with every commit. */
-async function claim(
-  { mark, ...kv }: MarkedKv,
-  identity: NodeIdentity,
-  storeId: string,
-  before: IdentityRecord | undefined,
-): Promise<LetterWriter> {
-  const incarnation = (before?.incarnation ?? 0) + 1;
-  const format = storeFormat;
-  const writer = new LetterWriter(kv, {
-    identity: encodeIdentity({ ...identity, format, incarnation, storeId }),
-    committed: (stamp) => mark.write({ storeId, incarnation, stamp }),
+/** The file, whose commits have the new identity. */
+function claim(
+  kv: MarkedKv,
+  owner: Omit<IdentityRecord, "format">,
+  note: LetterNote,
+  scheduler: Scheduler,
+): ErasingKv {
+  const { storeId, incarnation } = owner;
+  return new ErasingKv({
+    kv,
+    note,
+    scheduler,
+    identity: encodeIdentity({ ...owner, format: storeFormat }),
+    committed: (stamp) => kv.mark.write({ storeId, incarnation, stamp }),
   });
-  await writer.write([]);
-  return writer;
 }
 
 /** Deletes parts that belong to no dead letter. */
-async function clearUp(
-  writer: LetterWriter,
+function clearUp(
   index: LetterIndex,
   intents: readonly Intent[],
-): Promise<void> {
-  for (const intent of intents) {
+): LetterWrite[] {
+  return intents.flatMap((intent) => {
     const { id, generation } = intent;
     const owned = index.get(id)?.body.generation === generation;
-    await writer.write(
-      owned ? [intentRemoval(id, generation)] : partRemovals(id, intent),
-    );
-  }
+    return owned
+      ? [intentRemoval(id, generation)]
+      : [...partRemovals(id, intent)];
+  });
 }
 
 async function* readAll(

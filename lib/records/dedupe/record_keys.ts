@@ -96,14 +96,15 @@ function memberNamed(bytes: Uint8Array, name: ByteWriter): number {
 /**
  * Returns a function that hashes the identity of a source's record. A connector numbers a record again
  * when it reads the record again, so its idempotency key counts. Each request of a webhook and each
- * poll of a function brings new records, although equal content has equal keys there.
+ * poll of a function brings new records, although equal content has equal keys there. With `buffersByKey`, the key
+ * counts behind the buffer of such a source too.
  */
 export function identityReader(
   { sources }: CompiledPipeline,
+  buffersByKey = false,
 ): (view: RecordView, i: number) => number {
-  const byContent = sources.flatMap(({ id, keysByContent }) =>
-    keysByContent ? [id, id + readerSuffix] : []
-  );
+  const byContent = sources.filter(({ keysByContent }) => keysByContent)
+    .flatMap(({ id }) => buffersByKey ? [id] : [id, id + readerSuffix]);
   const byKey = new Set(
     sources.filter(({ id, selector: { hosted } }) =>
       hosted?.kind === "connector" && !byContent.includes(id)

@@ -13,6 +13,7 @@ export function logBounds(options: FlowOptions): void {
     limitBytes,
     totalBytes: bounds.bytesMax,
     totalRecords: bounds.recordsMax,
+    recordBytes: bounds.recordBytesMax,
     portBytes: bufferBytes,
   });
 }

@@ -2,6 +2,7 @@
 import { Histogram } from "../../monitor/histogram.ts";
 import type { StageRate } from "../rate/stage_rate.ts";
 import { recentCallShare, removedStagesKeptMax } from "../limits.ts";
+import { UntakenPushes } from "./untaken_pushes.ts";
 import type { RecentErrors } from "./recent_errors.ts";
 
 /** The counters of one router or sidecar. */
@@ -10,6 +11,7 @@ export class FlowCounters {
   accepted = 0;
   duplicates = 0;
   rejected = 0;
+  readonly untaken: UntakenPushes = new UntakenPushes();
   /** Rejected records that can never be taken. */
   neverTaken = 0;
   /** Records that arrived again while they were in flight. */

@@ -54,6 +54,12 @@ export function codeName(code: Code): string {
   return codeNames[code];
 }
 
+/** Undefined if no code has this gRPC name. */
+export function codeNamed(name: string): Code | undefined {
+  const found = Object.entries(codeNames).find(([, each]) => each === name);
+  return found && Number(found[0]);
+}
+
 /** Describes an error as a failure. */
 export function failureOf(error: ConveyorError): Failure {
   const related = mergedRelated(relatedTo(error));
@@ -147,3 +153,9 @@ export function unreadableAnswer(error: unknown): ConveyorError {
     { cause: error },
   );
 }
+
+/** Aborts a call whose records move to a new version. The call can still answer for the records that are done. */
+export const recordsMove: DOMException = new DOMException(
+  "The records move to a new version of their pipeline",
+  "AbortError",
+);

@@ -16,6 +16,7 @@ import type {
   KeyPort,
   OffsetPort,
   OtherKeysPort,
+  ReadConfig,
   ServiceDirectory,
 } from "./ports.ts";
 import type { Failure } from "./failure.ts";
@@ -23,6 +24,7 @@ import type { Log } from "../../base/log.ts";
 import type { DeadLetterLog } from "./dead_letter_log.ts";
 import type { FlowCounters } from "./counters.ts";
 import type { ResolvedFlowOptions } from "./flow_options.ts";
+import type { LetterCause } from "./replay_errors.ts";
 import type { StageTap } from "./stage_tap.ts";
 import type { OpenWrites } from "./open_writes.ts";
 import type { Views } from "./views.ts";
@@ -70,6 +72,8 @@ export interface FlowPorts {
   readonly release: (bytes: Uint8Array) => void;
   /** A larger record of a connector becomes a dead letter. @default no limit */
   readonly messageBytesMax?: number;
+  /** A sidecar has none. It leaves a pipeline with such a config to a router. */
+  readonly readConfig?: ReadConfig | undefined;
   /** True for a transform that is a closure of the calling program. It answers as a function does. */
   readonly isClosure?: (serviceName: string) => boolean;
   /** The parts by which the target of a stage replaces records, if more is known than its `targetKey` says. */
@@ -107,9 +111,13 @@ export interface ReplayHistory {
   /** As in `FailedRecord`. */
   readonly sourceRecord?: Uint8Array | undefined;
   /** As in `Replay`. */
+  readonly cause?: LetterCause | undefined;
+  /** As in `Replay`. */
   readonly goal?: string | undefined;
   /** As in `Replay`. */
   readonly sentOn?: SentOn | undefined;
+  /** As in `FailedRecord`. */
+  readonly onlySinks?: readonly string[] | undefined;
   /** Why the replay failed. Undefined if it has not failed. */
   failure: Failure | undefined;
 }

@@ -14,13 +14,17 @@ import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
 import type { SequenceRange } from "./acks/refused_records.ts";
 import type { Failure } from "./failure.ts";
+import type {
+  ConfigPieces,
+  ConfigValues,
+} from "../pipeline/config_references.ts";
 
 export interface CallLimits {
   /** Time after which the call fails with DeadlineExceeded. Undefined if there is no timeout. */
   readonly timeoutMs: number | undefined;
   /** Number of records in the call. */
   readonly records: number;
-  /** Aborted when the answer is no longer needed. */
+  /** Aborted when the answer is no longer needed, or with the reason `recordsMove`. */
   readonly signal: AbortSignal;
   /** No write of the call may start after this lease has ended. Undefined if no other router can take the records over. */
   readonly lease?: Lease;
@@ -211,6 +215,8 @@ export interface FailedRecord {
   readonly sourceRecord?: Uint8Array;
   /** The ids of the next stages that have the record. Only set if a condition has failed, and other edges took it. */
   readonly sentTo?: readonly string[];
+  /** The ids of the only sinks that a replay may reach. Only set if a reset has read the record again for them. */
+  readonly onlySinks?: readonly string[];
   /** The `contentChecksum` of the source's record. Only set if its producer may use a number again. */
   readonly checksum?: number;
   /** Identifies the record among those that were made of the same source record. */
@@ -219,6 +225,8 @@ export interface FailedRecord {
   readonly stageId: string;
   readonly errorCode: string;
   readonly errorMessage: string;
+  /** The code and message of the first failure. Only set if a replay has replaced them. */
+  readonly firstError?: string;
   /** Number of all attempts, including replays. */
   readonly attempts: number;
   /** In ms since the epoch. */
@@ -300,3 +308,6 @@ export interface OffsetPort {
   /** Commits positions. A lower offset or an older epoch changes nothing. */
   commit(positions: readonly PartitionCommit[]): PromiseLike<void>;
 }
+
+/** Rejects if a reference is not granted, or has no value. */
+export type ReadConfig = (written: ConfigPieces) => PromiseLike<ConfigValues>;

@@ -6,25 +6,42 @@ import type { TailedRecord } from "../../../proto/messages/tail.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
 import { tailBytesPerSecondMax, tailRecordBytesMax } from "../limits.ts";
+import type { RecordFilter } from "../pipeline/record_filter.ts";
 import type { Records } from "./record_buffer.ts";
+
+export interface TapSample {
+  readonly records: MessageInit<TailedRecord>[];
+  readonly skipped: bigint;
+  /** Why the filter has failed on a record, if it has. */
+  readonly untestedReason?: string;
+}
 
 /** The sample of one reader. */
 export class StageTap {
   readonly pipelineId: string;
   readonly stageId: string;
+  readonly filter: RecordFilter | undefined;
   readonly #perSecond: number;
   #records: MessageInit<TailedRecord>[] = [];
   #skipped = 0;
+  #untestedReason = "";
   #recordsLeft: number;
   #bytesLeft = tailBytesPerSecondMax;
 
-  constructor(pipelineId: string, stageId: string, perSecond: number) {
+  constructor(
+    pipelineId: string,
+    stageId: string,
+    perSecond: number,
+    filter?: RecordFilter,
+  ) {
+    this.filter = filter;
     this.pipelineId = pipelineId;
     this.stageId = stageId;
     this.#perSecond = this.#recordsLeft = perSecond;
   }
 
-  offer(view: RecordView, records: Records): void {
+  offer(view: RecordView, offered: Records): void {
+    const records = this.#matching(view, offered);
     const count = records === "all" ? view.count : records.length;
     let n = 0;
     for (; n < count && this.#recordsLeft >= 1 && this.#bytesLeft > 0; n++) {
@@ -42,17 +59,34 @@ export class StageTap {
   }
 
   /** Returns the sample, and makes room for `seconds` more. So nothing piles up for a slow reader. */
-  take(
-    seconds: number,
-  ): { records: MessageInit<TailedRecord>[]; skipped: bigint } {
-    const sample = { records: this.#records, skipped: BigInt(this.#skipped) };
+  take(seconds: number): TapSample {
+    const sample = {
+      records: this.#records,
+      skipped: BigInt(this.#skipped),
+      ...this.#untestedReason && { untestedReason: this.#untestedReason },
+    };
     const refilled = (left: number, rate: number): number =>
       Math.min(rate, left + rate * seconds);
     this.#records = [];
     this.#skipped = 0;
+    this.#untestedReason = "";
     this.#recordsLeft = refilled(this.#recordsLeft, this.#perSecond);
     this.#bytesLeft = refilled(this.#bytesLeft, tailBytesPerSecondMax);
     return sample;
+  }
+
+  /** The filter sees each record, so that a rare one is not lost in the sampling. */
+  #matching(view: RecordView, records: Records): Records {
+    const { filter } = this;
+    if (filter === undefined) return records;
+    const indexes = records === "all"
+      ? Uint32Array.from({ length: view.count }, (_, i) => i)
+      : records;
+    return indexes.filter((i) => {
+      const verdict = filter.test(view, i);
+      if (typeof verdict === "string") this.#untestedReason ||= verdict;
+      return verdict === true;
+    });
   }
 }
 

@@ -5,6 +5,7 @@ import { RelayAckView } from "../../../proto/relay_ack_view.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { TransformResultView } from "../../../proto/transform_result_view.ts";
 import { WriteResultView } from "../../../proto/write_result_view.ts";
+import { BlockView } from "./block_view.ts";
 
 const empty: Uint8Array = new Uint8Array(0);
 
@@ -46,4 +47,11 @@ export class Views {
   readonly writes: Pool<WriteResultView> = new Pool(() =>
     new WriteResultView()
   );
+
+  /** Frees the bytes of a batch, and keeps its view for the next one. */
+  release(view: RecordView, ports: { release(bytes: Uint8Array): void }): void {
+    if (view instanceof BlockView) return ports.release(view.message);
+    ports.release(view.bytes);
+    this.records.give(view);
+  }
 }

@@ -1,6 +1,6 @@
 /**
- * Sets up the expression language: CEL over the variable `record`, with CEL's standard functions
- * and a few of its strings extension. Functions that are not listed here do not exist, even if the
+ * Sets up the expression language: CEL over the variable `record`, with CEL's standard functions,
+ * a few of its strings extension, and `hash`. Functions that are not listed here do not exist, even if the
  * library has them. This limits the cost of an expression.
  */
 // The library is @marcbachmann/cel-js. It checks types when a pipeline is compiled, so a misspelt
@@ -14,6 +14,7 @@ import {
   expressionNodesMax,
   patternCharsMax,
 } from "../limits.ts";
+import { hashName, registerHash } from "./expression_hash.ts";
 import { replacedPrefix } from "./expression_library.ts";
 import { registerJsonNumbers } from "./expression_numbers.ts";
 import {
@@ -33,6 +34,7 @@ export const functionNames: ReadonlySet<string> = new Set([
   ..."lowerAscii upperAscii trim indexOf lastIndexOf substring".split(" "),
   ..."getFullYear getMonth getDate getDayOfMonth getDayOfWeek".split(" "),
   ..."getDayOfYear getHours getMinutes getSeconds getMilliseconds".split(" "),
+  hashName,
 ]);
 
 /** Functions that evaluate an expression for each element of a list or map. */
@@ -96,6 +98,7 @@ function newEnvironment(): Environment {
     );
   }
   registerJsonNumbers(environment);
+  registerHash(environment);
   return environment;
 }
 

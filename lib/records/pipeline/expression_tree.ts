@@ -21,6 +21,8 @@ export interface ExpressionTree {
   readonly reads: ReadonlySet<RecordField>;
   /** The metadata keys that it reads by name. */
   readonly metadataKeys: ReadonlySet<string>;
+  /** The names of the functions that it calls. */
+  readonly calls: ReadonlySet<string>;
   /** Depth of nested loops. */
   readonly loops: number;
   /** An integer literal outside the range of int, if any. */
@@ -35,6 +37,7 @@ export interface ExpressionTree {
 export function inspectExpression(root: ExpressionNode): ExpressionTree {
   const reads = new Set<RecordField>();
   const metadataKeys = new Set<string>();
+  const calls = new Set<string>();
   let loops = 0;
   let fault: string | undefined;
   let timeFault: string | undefined;
@@ -43,6 +46,7 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
   const visit = (node: ExpressionNode, depth: number): void => {
     loops = Math.max(loops, depth);
     if (node.op === "call" || node.op === "rcall") {
+      calls.add(node.args[0]);
       timeFault ??= checkTime(node);
       fault ??= checkCall(node);
       if (node.op === "rcall" && loopNames.has(node.args[0])) {
@@ -81,7 +85,7 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
   };
   visit(root, 0);
   if (reads.has("json")) reads.add("payload");
-  return { reads, metadataKeys, loops, hugeInteger, timeFault, fault };
+  return { reads, metadataKeys, calls, loops, hugeInteger, timeFault, fault };
 }
 
 /** Encodes a byte literal as UTF-8. The library takes only the lower byte of each character. */

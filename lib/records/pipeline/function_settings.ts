@@ -23,6 +23,7 @@ import {
   functionTimeoutMsMax,
   ratePerSecondMin,
 } from "../limits.ts";
+import { configPieces } from "./config_references.ts";
 import type { Faults } from "./faults.ts";
 import { SettingReader } from "./setting_reader.ts";
 import type {
@@ -100,7 +101,7 @@ export function pollSettings(
     memoryMib,
     network: network ?? { hosts: [], concurrency: 1, rate: 0 },
     ...scheduleSettings(stage.function!, path, faults),
-    config: stage.config,
+    config: configPieces(stage) ?? stage.config,
     secrets,
   };
   return {

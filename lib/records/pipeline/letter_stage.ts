@@ -29,7 +29,13 @@ export function letterSelection(
   faults: Faults,
 ): ServiceSelection | undefined {
   const stage = letterStageOf(config);
-  if (stage === undefined) return undefined;
+  if (stage === undefined) {
+    if (config.deadLetter?.includeSourceRecord) {
+      const rule = 'must be set only beside "connector"';
+      faults.add("dead_letter.include_source_record", rule, true);
+    }
+    return undefined;
+  }
   const { sinkService } = config.deadLetter!;
   if (sinkService !== "") {
     const rule = 'must not be set beside "connector"';

@@ -30,7 +30,9 @@ import type {
   ServiceSelection,
   SinkStage,
   StageSettings,
+  TransformStage,
 } from "./types.ts";
+import { configPieces } from "./config_references.ts";
 
 /** A stage without its routes. */
 export type UnroutedStage = WithoutRoutes<CompiledStage>;
@@ -102,7 +104,7 @@ export function stageSettings(
     case "source":
       return { ...settings, kind };
     case "transform":
-      return { ...settings, kind, config: { ...stage.config } };
+      return { ...settings, kind, ...configSettings(stage, settings.selector) };
     case "lookup": {
       const { selector } = settings, { hosted } = selector;
       if (hosted?.kind !== "connector") return { ...settings, kind, lookup };
@@ -118,6 +120,20 @@ export function stageSettings(
     default:
       return kind satisfies never;
   }
+}
+
+/** Only a router knows the values of references. It gives them to the function, or adds them to each call. */
+function configSettings(
+  stage: Stage,
+  selector: ServiceSelection,
+): Pick<TransformStage, "config" | "selector"> {
+  const config = configPieces(stage);
+  if (!config) return { config: { ...stage.config }, selector };
+  const { hosted } = selector;
+  const place = hosted?.kind === "function"
+    ? { hosted: { ...hosted, config } }
+    : { config };
+  return { config: {}, selector: { ...selector, ...place } };
 }
 
 function checkFit(

@@ -9,6 +9,7 @@ import type {
   ServiceAddress,
 } from "../../../proto/messages/router.ts";
 import type { Condition } from "./condition.ts";
+import type { ConfigPieces, ConfigTexts } from "./config_references.ts";
 
 /** A valid pipeline, compiled. */
 export interface CompiledPipeline {
@@ -95,7 +96,7 @@ export interface SourceStage extends StageSettings {
 /** A stage that changes, splits or filters records. */
 export interface TransformStage extends StageSettings {
   readonly kind: "transform";
-  /** Passed to the transform as its transform_config. */
+  /** Passed to the transform as its transform_config. Empty if the config has references: the selector has it then. */
   readonly config: Readonly<Record<string, string>>;
 }
 
@@ -137,6 +138,8 @@ export interface ServiceSelection {
   readonly hosted?: ConnectorSettings | FunctionSettings | DedupeSettings;
   /** Set if the service needs no registration. Its texts have references. */
   readonly address?: ServiceAddress;
+  /** The config of a transform service, if it has references. */
+  readonly config?: ConfigPieces;
 }
 
 /** A connector that the router hosts. */
@@ -159,6 +162,8 @@ export interface FunctionSettings {
   readonly memoryMib: number;
   /** Texts with references, by name. Absent if there are none. */
   readonly secrets?: Readonly<Record<string, string>> | undefined;
+  /** The stage's config, if it has references. */
+  readonly config?: ConfigPieces;
   /** Absent if the function has no `hosts`. */
   readonly network?: NetworkSettings;
   /** As the stage states it. */
@@ -199,7 +204,7 @@ export interface PollOptions
   /** Percent-encoded, so that no part of it counts as a reference to a secret. */
   readonly code: string;
   readonly network: NetworkSettings;
-  readonly config: Readonly<Record<string, string>>;
+  readonly config: ConfigTexts | ConfigPieces;
 }
 
 /** A transform that drops duplicates. The flow runs it, without lanes. */

@@ -11,6 +11,7 @@ import {
   quote,
 } from "../../base/errors.ts";
 import type { BudgetLimits } from "../flow/acks/budget.ts";
+import { largestRecordOf } from "../flow/admission/large_batches.ts";
 import type { InboundBatch, Repair } from "../flow/acks/inbound_batch.ts";
 import { rejectionMessage } from "../flow/acks/rejection.ts";
 import type { SourceListener } from "../flow/admission/source_listener.ts";
@@ -48,6 +49,7 @@ export class LocalAttempt implements Attempt, SourceListener {
   hasReceived = false;
   /** True when all records of a read with `until` are in the flow. */
   hasReachedEnd = false;
+  rewound: SentBatch["rewound"];
   readonly #target: PullTarget;
   readonly #local: LocalPull;
   readonly #intake: PullPorts["intake"];
@@ -94,6 +96,10 @@ export class LocalAttempt implements Attempt, SourceListener {
     });
   }
 
+  get hasRecords(): boolean {
+    return this.#session.inFlight + this.#held > 0;
+  }
+
   async run(): Promise<void> {
     const { draining, closing } = this.#signals;
     const { signal } = this.#reading;
@@ -108,16 +114,23 @@ export class LocalAttempt implements Attempt, SourceListener {
         if (asConveyorError(error).code !== Code.OutOfRange) throw error;
         this.#stop(error);
       });
-      while (this.#session.inFlight + this.#held > 0) {
+      while (this.hasRecords) {
         const acked = new Promise<void>((resolve) => this.#wakeEnd = resolve);
         await abortable(acked, closing);
       }
       if (this.#failure) throw this.#failure;
+    } catch (error) {
+      // `endRead` can come before the read has begun.
+      if (this.#read || !signal.aborted) throw error;
     } finally {
       draining.removeEventListener("abort", stop);
       stop();
       await this.#read?.close(closing);
     }
+  }
+
+  endRead(): void {
+    this.#stop();
   }
 
   close(): void {
@@ -162,6 +175,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     try {
       // With the whole buffer, the flow can free the memory at once.
       const whole = new Uint8Array(bytes.buffer);
+      this.rewound = batch.rewound;
       if (blockBytes === undefined) this.#session.accept(whole, 0, length);
       else this.#session.acceptBlock(whole);
     } catch (error) {
@@ -218,6 +232,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { source: { messageBytesMax }, bounds, offset, until, from } =
       this.#local;
     const next = (await offset(signal) ?? -1n) + 1n;
+    const heldBytesMax = largestRecordOf(bounds, sourceId);
     return {
       sourceId,
       partition,
@@ -236,8 +251,8 @@ export class LocalAttempt implements Attempt, SourceListener {
       ),
       batchBytes: Math.min(pullBatchBytes, bounds.bytesMax / 4),
       blockScale: this.#blockScale,
-      heldBytesMax: bounds.bytesMax,
-      recordBytesMax: Math.min(messageBytesMax, bounds.bytesMax),
+      heldBytesMax,
+      recordBytesMax: Math.min(messageBytesMax, heldBytesMax),
     };
   }
 }

@@ -1,5 +1,6 @@
 /** A source inside of the router. It is not registered, and every router has its own replica. */
 import type { ConveyorError } from "../../base/errors.ts";
+import type { Rewound } from "../flow/acks/inbound_batch.ts";
 
 export interface LocalSource {
   readonly sourceId: string;
@@ -61,6 +62,7 @@ export interface SentBatch {
   readonly count: number;
   /** Set if `bytes` is the message of a block: about the bytes of its records. */
   readonly blockBytes?: number;
+  readonly rewound?: Rewound | undefined;
   /** True for the empty batch that follows all records of a read with `until`. */
   readonly isEnd?: boolean;
   /** Set in an empty batch if the read waits, as in a RecordBatch. */

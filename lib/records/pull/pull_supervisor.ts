@@ -23,6 +23,7 @@ import type { PartitionCommit } from "../flow/ports.ts";
 import { pullBeginMs, pullLeaveMs, pullLookMs } from "../limits.ts";
 import { localPull, reread } from "./local_pulls.ts";
 import type { LocalSource } from "./local_source.ts";
+import { closeLatePull } from "./pull_deadline.ts";
 import { leaseMetrics, pullMetrics } from "./pull_metrics.ts";
 import { pullTroubles } from "./pull_troubles.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
@@ -189,6 +190,13 @@ export class PullSupervisor {
     this.changed(sourceId);
   }
 
+  /** As `restart`, but no record in flight is given up, because all sinks would get it again. */
+  rewind(sourceId: string): void {
+    for (const pull of this.#pulls.values()) {
+      if (pull.target.sourceId === sourceId) pull.readAgain();
+    }
+  }
+
   /** Stops reading. Resolves when all records read are settled and acknowledged, or given up. A stop can allow them more time. */
   async leave(timeoutMs = pullLeaveMs): Promise<void> {
     this.#leaving = true;
@@ -217,8 +225,11 @@ export class PullSupervisor {
     const { state } = this.#parts.replicated;
     const pipeline = state.pipelines.get(pipelineId);
     const ids = pipeline ? sourceIdsOf(state, pipeline) : [];
-    return [...this.#pulls.values(), ...this.#stopping]
-      .some(({ target }) => ids.includes(target.sourceId));
+    // The stored pipeline does not list the readers of its buffer.
+    return [...this.#pulls.values(), ...this.#stopping].some(({ target }) =>
+      ids.includes(target.sourceId) ||
+      target.local && target.sourceId.replace(/\/[^/]*$/, "") === pipelineId
+    );
   }
 
   /** Why sources cannot be pulled now, by source id. */
@@ -419,16 +430,26 @@ export class PullSupervisor {
   #end(key: string, pull: SourcePull, timeoutMs = pullLeaveMs): void {
     this.#pulls.delete(key);
     this.#stopping.add(pull);
-    const cancel = this.#parts.scheduler.after(
-      Math.max(timeoutMs, pullLeaveMs),
-      () => void pull.close(),
-    );
+    const isEdited = () => this.#isEdited(pull.target);
+    const { scheduler } = this.#parts;
+    const cancel = closeLatePull(pull, timeoutMs, scheduler, isEdited);
     const ending = pull.drain().then(() => {
       cancel();
       this.#ending.delete(ending);
       this.#stopping.delete(pull);
     });
     this.#ending.add(ending);
+  }
+
+  /** True if a new version of the source reads this partition next, on this node. */
+  #isEdited({ sourceId, partition, local }: PullTarget): boolean {
+    if (!local || local.source.partitions === "local" || this.#leaving) {
+      return false;
+    }
+    const present = [...this.#parts.localSources()]
+      .find((it) => it.sourceId === sourceId);
+    return present !== undefined && present !== local.source &&
+      this.partitionsOf(local.source).includes(partition!);
   }
 
   /** If no node pulls the source any longer, its records count as pushed. */

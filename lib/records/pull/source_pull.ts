@@ -73,12 +73,16 @@ export interface Attempt {
   readonly settled: number;
   /** True if the source has sent a batch. */
   readonly hasReceived: boolean;
+  /** True while a source inside the router waits for acks. */
+  readonly hasRecords?: boolean;
   /** True if the stream has been open for a while. A service without records sends no other sign of life. */
   readonly hasLasted?: boolean;
   /** True if a proxy ended a stream that worked. */
   readonly wasReset?: boolean;
   /** Resolves when the stream has ended and all its records are acked. Rejects with the error that broke it. */
   run(): Promise<void>;
+  /** Takes no further batch. `run` resolves when the records in flight are acked. */
+  endRead?(): void;
   /** Ends the stream. Its records are still processed, but not acked. Idempotent. */
   close(): void;
 }
@@ -158,10 +162,19 @@ export class SourcePull {
     return this.#current?.hasReceived ?? false;
   }
 
+  get hasRecords(): boolean {
+    return this.#current?.hasRecords ?? false;
+  }
+
   /** The reason why no records arrive. Undefined while the pull works. */
   get trouble(): ConveyorError | undefined {
     const works = this.isReading || this.#current?.hasLasted;
     return works ? undefined : this.#trouble;
+  }
+
+  /** Reads from the stored cursor when the records in flight are settled, however long that takes. */
+  readAgain(): void {
+    this.#current?.endRead?.();
   }
 
   /** Stops reading. Resolves when all records that were read are settled and acked. Idempotent. */

@@ -14,6 +14,7 @@ import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { abortable } from "../../base/abortable.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
+import { recordsMove } from "../flow/failure.ts";
 import type { CallLimits, SinkPort } from "../flow/ports.ts";
 import {
   pullBatchBytes,
@@ -25,12 +26,15 @@ import { OutletWait } from "./outlet_wait.ts";
 import { PullQueue, type QueuedBatch, type Renumbering } from "./pull_queue.ts";
 import { PullReaders } from "./pull_readers.ts";
 import type { PulledIdentity } from "./pulled_identity.ts";
-import { runsOf, WithdrawnRecords } from "./withdrawn_records.ts";
+import {
+  runsOf,
+  type SentRecord,
+  WithdrawnRecords,
+} from "./withdrawn_records.ts";
 
+const answers = sinkService.methods.writeBatch.response;
 /** The whole batch is written, so no result per record is needed. */
-const written = sinkService.methods.writeBatch.response.encode({
-  status: WriteStatus.Success,
-});
+const written = answers.encode({ status: WriteStatus.Success });
 
 /** Called with sequence numbers before they are used. */
 export interface NumberPort {
@@ -72,7 +76,10 @@ export class StageOutlet implements SinkPort {
     return this.#closed && this.#queue.open === 0;
   }
 
-  /** Takes a serialized WriteBatchRequest. Resolves when consumers have settled all its records. */
+  /**
+   * Takes a serialized WriteBatchRequest. Resolves when consumers have settled all its records. If an edit ends the
+   * call earlier, the answer names the settled ones, because a record that starts again can get another key.
+   */
   async call(
     request: Uint8Array,
     { signal, isFull }: CallLimits,
@@ -85,8 +92,10 @@ export class StageOutlet implements SinkPort {
       await abortable(promise, signal);
       return written;
     } catch (error) {
-      for (const batch of batches) this.#withdraw(batch);
-      throw error;
+      const mayAnswer = signal.reason === recordsMove;
+      const settled = batches.flatMap((it) => this.#withdraw(it, mayAnswer));
+      if (!mayAnswer || !settled.includes(true)) throw error;
+      return partlyWritten(request, settled);
     } finally {
       if (isFull) this.#fullCalls--;
       if (this.#queue.open === 0) {
@@ -220,15 +229,19 @@ export class StageOutlet implements SinkPort {
     return named;
   }
 
-  /** Removes a batch that the stage no longer waits for. The stage may send its records again. */
-  #withdraw(batch: QueuedBatch): void {
+  /**
+   * Removes a batch that the stage no longer waits for, and returns whether each record is settled. The stage may
+   * send its records again, unless they are settled and it gets an answer.
+   */
+  #withdraw(batch: QueuedBatch, isAnswered: boolean): boolean[] {
     const sent = this.#queue.remove(batch);
-    if (sent.size === 0) return;
     const { bytes, ends, count } = batch.records;
     const view = new RecordView().reset(bytes).addBatch(0, ends[count - 1]);
     for (const [i, record] of sent) {
+      if (isAnswered && isSettled(record)) continue;
       this.#withdrawn.add(view.idempotencyKey(i).toHex(), record);
     }
+    return Array.from({ length: count }, (_, i) => isSettled(sent.get(i)));
   }
 
   /** Sends rejected records again after a pause, so that they do not keep the router busy. */
@@ -251,6 +264,27 @@ export class StageOutlet implements SinkPort {
     this.#waiting.push(resolve);
     await abortable(promise, signal).catch(() => {});
   }
+}
+
+function isSettled(record: SentRecord | undefined): boolean {
+  return record?.place === "settled";
+}
+
+function partlyWritten(
+  request: Uint8Array,
+  settled: readonly boolean[],
+): Uint8Array {
+  const { ids } = new RecordView().reset(request).addBatch(...batchIn(request));
+  const results = settled.map((success, i) => ({
+    recordId: {
+      sourceId: ids.sourceIds[i]!,
+      partition: ids.partitions[i]!,
+      sequenceNumber: ids.sequence(i),
+    },
+    success,
+    notTried: !success,
+  }));
+  return answers.encode({ status: WriteStatus.Partial, results });
 }
 
 /** Finds the batch in a WriteBatchRequest of this router. */

@@ -1,14 +1,14 @@
-/** Lists, replays, discards and downloads the dead letters of all routers. Each router stores its own. */
+/** Lists, discards and downloads the dead letters of all routers. Each router stores its own. */
+import { bufferNotes } from "../../../clients/forms/buffer_notes.ts";
 import { formText, letterForm } from "../../../clients/forms/letter_form.ts";
-import {
-  type DeadLetter,
-  ReplayStatus,
+import type {
+  DeadLetter,
+  KeepingBuffer,
 } from "../../../proto/messages/dead_letters.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import { failed } from "../../net/access/shown_answers.ts";
-import { shownSentence } from "../../net/access/shown_sentences.ts";
 import {
   filtersOf,
   onRouters,
@@ -19,7 +19,7 @@ import {
 import { lettersPerPage, rowsMax, shownBytesMax } from "./limits.ts";
 import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
-import type { DiscardTally, Letter, LetterPage, ReplayTally } from "./types.ts";
+import type { DiscardTally, Letter, LetterPage } from "./types.ts";
 
 /** The groups of the dead letters that the query selects, and the newest of these before the id `before`. */
 export async function listLetters(
@@ -35,12 +35,14 @@ export async function listLetters(
     reach,
   );
   const before = query.text("before");
+  // The page asks for one dead letter to show it whole.
+  const bytesMax = query.text("id") === "" ? shownBytesMax : Infinity;
   const found: Letter[] = [];
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
     const newest = ids.get(id)!.filter((each) => !before || each < before)
       .slice(-lettersPerPage - 1);
     for await (const letter of lettersAt(places, id, newest, signal)) {
-      found.push(letterOf(failed(letter, reach), id));
+      found.push(letterOf(failed(letter, reach), id, bytesMax));
     }
   });
   found.sort((a, b) => a.id < b.id ? 1 : -1);
@@ -49,55 +51,11 @@ export async function listLetters(
     count: groups.reduce((sum, { count }) => sum + count, 0),
     letters: found.slice(0, lettersPerPage),
     hasMore: found.length > lettersPerPage,
-    warnings: [...warnings, ...failures, ...replayWarnings(places, found)],
+    warnings: [...warnings, ...failures],
   };
 }
 
-/** Replays the dead letters that the query selects, at the router that it names or at all. */
-export async function replayLetters(
-  places: Places,
-  query: Query,
-  closing: AbortSignal,
-  reach: Reach | undefined,
-): Promise<ReplayTally> {
-  const { ids, groups, warnings } = await ofPipeline(
-    places,
-    query,
-    closing,
-    reach,
-  );
-  const tally = { settled: 0, failed: 0 };
-  const reasons = new Map<number, string>();
-  const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
-    for (const filter of filtersOf(ids.get(id))) {
-      if (signal.aborted) return;
-      const request = { filter, fromSource: false };
-      for await (const result of places.replay(id, request, signal)) {
-        const isSettled = result.status === ReplayStatus.Settled;
-        tally[isSettled ? "settled" : "failed"]++;
-        if (isSettled || reasons.has(id)) continue;
-        reasons.set(
-          id,
-          shownSentence(
-            result.errorMessage || "The dead letter is gone",
-            reach,
-          ),
-        );
-      }
-    }
-  });
-  return {
-    ...tally,
-    warnings: [
-      ...new Set(reasons.values()),
-      ...warnings,
-      ...failures,
-      ...replayWarnings(places, groups),
-    ],
-  };
-}
-
-/** Deletes the dead letters that the query selects, as `replayLetters` does. */
+/** Deletes the dead letters that the query selects, at the router that it names or at all. */
 export async function discardLetters(
   places: Places,
   query: Query,
@@ -105,15 +63,23 @@ export async function discardLetters(
   reach: Reach | undefined,
 ): Promise<DiscardTally> {
   const { ids, warnings } = await ofPipeline(places, query, closing, reach);
+  const buffers: KeepingBuffer[] = [];
   let discarded = 0;
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
     for (const filter of filtersOf(ids.get(id))) {
       if (signal.aborted) return;
-      const result = await places.discard(id, { filter });
+      const result = await places.discard(id, filter);
       discarded += Number(result.discarded);
+      buffers.push(...result.buffers);
     }
   });
-  return { discarded, warnings: [...warnings, ...failures] };
+  const unknown = failures.map((text) =>
+    `${text}. It may have discarded more than is counted here`
+  );
+  return {
+    discarded,
+    warnings: [...warnings, ...unknown, ...bufferNotes(buffers)],
+  };
 }
 
 /** One line of JSON for each selected dead letter. For each router that failed, a line has only `error`. */
@@ -140,7 +106,7 @@ export async function* letterLines(
 }
 
 /** A change must name a pipeline, so that a forgotten parameter does not mean all. */
-function ofPipeline(
+export function ofPipeline(
   places: Places,
   query: Query,
   closing: AbortSignal,
@@ -159,33 +125,26 @@ async function* lettersAt(
   signal: AbortSignal,
 ): AsyncGenerator<DeadLetter> {
   for (const filter of filtersOf(ids)) {
-    yield* places.letters(
-      nodeId,
-      { filter, pageSize: 0, pageToken: "" },
-      signal,
-    );
+    yield* places.letters(nodeId, filter, signal);
   }
 }
 
-function replayWarnings(
-  places: Places,
-  found: readonly Pick<Letter, "pipeline" | "stage">[],
-): string[] {
-  return [...Map.groupBy(found, ({ pipeline }) => pipeline)].flatMap((
-    [id, some],
-  ) => places.replayWarnings(id, some.map(({ stage }) => stage)));
-}
-
 /** The identity, type, key and metadata of a record. */
-export function shownFields(record: DeadLetter["record"]): Letter["fields"] {
+export function shownFields(
+  record: DeadLetter["record"],
+  bytesMax = shownBytesMax,
+): Letter["fields"] {
   const { id, recordType = "", key, metadata = {} } = record ?? {};
+  const entriesMax = bytesMax === Infinity ? Infinity : rowsMax;
+  const cut = (text: string) =>
+    text.length > bytesMax ? `${text.slice(0, bytesMax)}…` : text;
   const fields = [
     ["source", id?.sourceId ?? ""],
     ["partition", `${id?.partition ?? ""}`],
     ["sequence", `${id?.sequenceNumber ?? ""}`],
     ["type", recordType],
-    ["key", shownBytes(key)],
-    ...Object.entries(metadata).slice(0, rowsMax).map(([name, value]) =>
+    ["key", shownBytes(key, { bytesMax })],
+    ...Object.entries(metadata).slice(0, entriesMax).map(([name, value]) =>
       [`metadata.${name}`, value] as const
     ),
   ] as const;
@@ -193,7 +152,11 @@ export function shownFields(record: DeadLetter["record"]): Letter["fields"] {
     .map(([name, value]) => [cut(name), cut(value)]);
 }
 
-function letterOf(letter: DeadLetter, nodeId: number): Letter {
+function letterOf(
+  letter: DeadLetter,
+  nodeId: number,
+  bytesMax: number,
+): Letter {
   return {
     id: letter.deadLetterId,
     nodeId,
@@ -203,25 +166,47 @@ function letterOf(letter: DeadLetter, nodeId: number): Letter {
     reason: letter.errorMessage,
     attempts: letter.attempts,
     failedAtMs: msOf(letter.lastFailure) ?? 0,
-    fields: shownFields(letter.record),
+    isInUse: letter.isInUse ?? false,
+    fields: [
+      ...shownFields(letter.record, bytesMax),
+      ...historyFields(letter, bytesMax),
+    ],
     payload: letter.omittedBytes > 0n
-      ? `(${letter.omittedBytes} bytes, too large to show)`
-      : shownBytes(letter.record?.payload),
+      ? tooLarge(letter.omittedBytes)
+      : shownBytes(letter.record?.payload, { bytesMax }),
   };
 }
 
-function cut(text: string): string {
-  return text.length > shownBytesMax
-    ? `${text.slice(0, shownBytesMax)}…`
-    : text;
+/** What a dead letter has besides its record and its present error. */
+function historyFields(letter: DeadLetter, bytesMax: number): Letter["fields"] {
+  const { firstError = "", sourceRecord: source, omittedSourceBytes } = letter;
+  const payload = omittedSourceBytes
+    ? tooLarge(omittedSourceBytes)
+    : shownBytes(source?.payload, { bytesMax });
+  const own = new Set(
+    shownFields(letter.record, bytesMax).map((each) => `${each}`),
+  );
+  const changed = shownFields(source, bytesMax).filter((each) =>
+    !own.has(`${each}`)
+  );
+  const fields: Letter["fields"] = [
+    ["first error", firstError],
+    ["original payload", payload],
+    ...changed.map(([name, value]) => [`original ${name}`, value] as const),
+  ];
+  return fields.filter(([, value]) => value !== "");
+}
+
+function tooLarge(bytes: bigint): string {
+  return `(${bytes} bytes, too large to show)`;
 }
 
 /** The first bytes as text, or in hex if they are not UTF-8. */
 export function shownBytes(
   bytes: Uint8Array = new Uint8Array(),
-  size = bytes.length,
+  { size = bytes.length, bytesMax = shownBytesMax } = {},
 ): string {
-  const head = bytes.subarray(0, shownBytesMax);
+  const head = bytes.subarray(0, bytesMax);
   const isCut = head.length < size;
   const rest = isCut ? `… (${size} bytes in all)` : "";
   try {

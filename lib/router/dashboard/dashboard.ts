@@ -9,12 +9,8 @@ import type { Reach } from "../../net/access/reach.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { audit } from "../handlers/audit.ts";
 import { sentenceFor } from "../../net/access/shown_sentences.ts";
-import {
-  discardLetters,
-  letterLines,
-  listLetters,
-  replayLetters,
-} from "./cluster_letters.ts";
+import { discardLetters, letterLines, listLetters } from "./cluster_letters.ts";
+import { listReplays, replayLetters } from "./cluster_replays.ts";
 import { ProblemLists } from "./latest_problems.ts";
 import { selectLetters } from "./letter_selection.ts";
 import { surveyMs } from "./limits.ts";
@@ -25,30 +21,18 @@ import { passingRecords } from "./passing_records.ts";
 import { type OwnRouter, Places, type PlacesParts } from "./places.ts";
 import { Query } from "./query.ts";
 import { type LimitGuard, requestLimit } from "./request_limit.ts";
+import {
+  json,
+  loginPage,
+  respond,
+  toFirstPage,
+  withCookie,
+} from "./responses.ts";
 import { isRoute, type Route } from "./route_names.ts";
 import { stageFailures } from "./stage_failures.ts";
 import { Survey } from "./survey.ts";
 import type { Session, StageFailures, Switched } from "./types.ts";
 import { frameOf } from "./views.ts";
-
-/** Trusted Types make the browser refuse every attempt to parse text as markup. */
-const securityHeaders = {
-  "content-security-policy": [
-    "default-src 'none'",
-    "script-src 'self'",
-    "style-src 'self'",
-    "img-src 'self'",
-    "connect-src 'self'",
-    "base-uri 'none'",
-    "form-action 'none'",
-    "frame-ancestors 'none'",
-    "require-trusted-types-for 'script'",
-    "trusted-types 'none'",
-  ].join("; "),
-  "x-content-type-options": "nosniff",
-  "cross-origin-resource-policy": "same-origin",
-  "cache-control": "no-store",
-};
 
 const linkPath = "/login";
 
@@ -65,7 +49,7 @@ export type DashboardParts = PlacesParts & Omit<LoginsParts, "clock"> & {
   readonly guard: LimitGuard;
 };
 
-type Right = "mayRead" | "mayReadFiles" | "mayOperate";
+const rights = ["mayRead", "mayReadFiles", "mayOperate"] as const;
 
 /** A request whose names are in the reach of its login. */
 interface Call {
@@ -76,8 +60,8 @@ interface Call {
   readonly session: Session;
   /** Undefined if the login is served everything. */
   readonly reach: Reach | undefined;
-  /** For a stream: true while its login has this right, and the same limits. */
-  readonly stillMay: (right: Right) => boolean;
+  /** For a stream: true while its login has the same rights and limits. */
+  readonly isUnchanged: () => boolean;
 }
 
 export class Dashboard {
@@ -102,6 +86,7 @@ export class Dashboard {
     this.#survey = survey;
     const problems = new ProblemLists((reach) => places.problems(reach), clock);
     this.#logins = new Logins({ ...parts, clock });
+    parts.guard.access.onNewTokens = () => this.#logins.endRevoked();
     this.#streams = new LiveStreams((search, reach) =>
       frameOf({ ...parts, survey, places, problems }, new Query(search), reach)
     );
@@ -137,29 +122,38 @@ export class Dashboard {
 
   async #route(request: Request): Promise<Response | undefined> {
     const { method } = request;
-    const { pathname, search } = new URL(request.url);
-    const file = pageFiles[pathname];
-    if (file && (method === "GET" || method === "HEAD")) {
-      return respond(file.type, file.text);
-    }
+    const { host, pathname, search } = new URL(request.url);
     // A live stream reads the headers after the request has ended.
     const headers = new Headers(request.headers);
-    if (method === "GET" && pathname === linkPath) {
-      const code = new Query(search).text("code");
-      return toFirstPage(this.#logins.logInOnce(headers, code));
+    // HTTP/2 has the host only in the URL.
+    if (!headers.has("host")) headers.set("host", host);
+    const session = this.#logins.sessionOf(headers), query = new Query(search);
+    const isStranger = session.name === undefined && !session.mayRead;
+    const file = pageFiles[pathname];
+    if (file && (method === "GET" || method === "HEAD")) {
+      if (isStranger && pathname === "/") return loginPage();
+      return respond(file.type, file.text, isStranger ? 401 : 200);
     }
-    if (method === "POST" && pathname.startsWith("/api/")) {
-      requireOwnOrigin(headers);
+    if (method === "GET" && pathname === linkPath) {
+      return toFirstPage(this.#logins.logInOnce(headers, query.text("code")));
     }
     const route = `${method} ${pathname}`;
     if (!isRoute(route)) return undefined;
-    const session = this.#logins.sessionOf(headers), query = new Query(search);
+    if (isStranger) {
+      // The page learns from this answer how a user can log in.
+      if (route === "GET /api/session") return json(session, 401);
+      const logsIn = route === "POST /api/login" &&
+        headers.has("authorization");
+      if (!logsIn) requireViewer(session);
+    }
+    if (method === "POST") requireOwnOrigin(headers);
     const { reach, holds } = requestLimit(this.#guard, route, query, session);
-    const stillMay = (right: Right): boolean => {
+    const isUnchanged = (): boolean => {
       const now = this.#logins.sessionOf(headers);
-      return now[right] && holds(now);
+      return rights.every((right) => now[right] === session[right]) &&
+        holds(now);
     };
-    const call = { route, headers, search, query, session, reach, stillMay };
+    const call = { route, headers, search, query, session, reach, isUnchanged };
     try {
       return await this.#serve(call);
     } catch (error) {
@@ -189,7 +183,7 @@ export class Dashboard {
             this.#own,
             query,
             this.#operator(call),
-            () => call.stillMay("mayOperate"),
+            call.isUnchanged,
           ),
         );
       case "GET /api/errors":
@@ -206,6 +200,7 @@ export class Dashboard {
       }
       case "GET /api/letters":
       case "GET /api/download":
+      case "GET /api/replays":
       case "POST /api/replay":
       case "POST /api/discard":
         return await this.#letters(call);
@@ -213,17 +208,14 @@ export class Dashboard {
   }
 
   #live(
-    { search, session, reach, stillMay }: Call,
+    { search, session, reach, isUnchanged }: Call,
   ): ReadableStream<Uint8Array> {
     requireViewer(session);
-    // A condition is a part of the file, so browsers with and without that right get different frames.
-    const { mayReadFiles } = session, view = new URLSearchParams(search);
-    view.set("files", `${mayReadFiles}`);
-    return this.#streams.open(
-      `${view}`,
-      () => stillMay(mayReadFiles ? "mayReadFiles" : "mayRead"),
-      reach,
-    );
+    // A condition is a part of the file, and an error can quote a record. So the frames depend on the rights.
+    const view = new URLSearchParams(search);
+    view.set("files", `${session.mayReadFiles}`);
+    view.set("words", `${session.mayOperate}`);
+    return this.#streams.open(`${view}`, isUnchanged, reach);
   }
 
   /** An error can quote a record, so errors need the same role as dead letters. */
@@ -259,15 +251,14 @@ export class Dashboard {
   }
 
   async #letters(call: Call): Promise<Response> {
-    const by = this.#operator(call), { search, query, reach } = call;
+    const by = this.#operator(call), { query, reach } = call;
+    const search = auditedSearch(call.search);
     const places = this.#places, { signal } = this.#closing;
     switch (call.route) {
-      case "POST /api/replay": {
-        const tally = await replayLetters(places, query, signal, reach);
-        const { settled, failed } = tally;
-        audit(by, "letters replay", { search, settled, failed });
-        return json(tally);
-      }
+      case "GET /api/replays":
+        return json(await listReplays(places, query, by));
+      case "POST /api/replay":
+        return json(await replayLetters(places, query, by, { search }));
       case "POST /api/discard": {
         const tally = await discardLetters(places, query, signal, reach);
         const { discarded } = tally;
@@ -305,6 +296,13 @@ export class Dashboard {
   }
 }
 
+/** The text of a search can name a person, whom the log must not keep. */
+function auditedSearch(search: string): string {
+  const parameters = new URLSearchParams(search);
+  if (parameters.has("find")) parameters.set("find", "hidden");
+  return `?${parameters}`;
+}
+
 const ownersLogin = 'Log in with "conveyor dashboard"';
 
 function requireViewer({ mayRead, hasTokens }: Session): void {
@@ -337,34 +335,4 @@ function requireOperator(session: Session): void {
       ? "Reading records, pausing pipelines and changing dead letters needs the role operator"
       : `${ownersLogin} to read records, pause pipelines and change dead letters`,
   );
-}
-
-function respond(type: string, body: BodyInit, status = 200): Response {
-  return new Response(body, {
-    status,
-    headers: {
-      ...securityHeaders,
-      "content-type": `${type}; charset=utf-8`,
-      // Otherwise nginx holds events back until its buffer is full.
-      "x-accel-buffering": "no",
-    },
-  });
-}
-
-function json(value: object): Response {
-  return respond("application/json", JSON.stringify(value));
-}
-
-function withCookie(cookie: string): Response {
-  const response = json({});
-  response.headers.set("set-cookie", cookie);
-  return response;
-}
-
-/** The location is relative, for proxies with a prefix. */
-function toFirstPage(cookie: string): Response {
-  const response = respond("text/plain", "Logged in\n", 303);
-  response.headers.set("location", "./");
-  response.headers.set("set-cookie", cookie);
-  return response;
 }

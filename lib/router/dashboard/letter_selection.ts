@@ -2,17 +2,18 @@
  * Finds the dead letters that a request of the page selects, at all routers. Each action then names them by
  * their ids. So a router of another version cannot misread the selection, and take more.
  */
+import { idParts } from "../../../clients/letter_searches.ts";
 import type { DeadLetterFilter } from "../../../proto/messages/dead_letters.ts";
 import { abortable } from "../../base/abortable.ts";
 import { messageOf } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Reach } from "../../net/access/reach.ts";
-import { letterIdsMax } from "../../records/limits.ts";
 import {
   shownSentence,
   withheldSentence,
 } from "../../net/access/shown_sentences.ts";
+import { plainSearch } from "../letters/cluster_letter_handler.ts";
 import { lettersTimeoutMs } from "./limits.ts";
 import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
@@ -37,6 +38,7 @@ export async function selectLetters(
   const isHidden = reach !== undefined && asked === withheldSentence;
   const id = query.text("id"), upTo = query.text("upTo");
   const request = {
+    ...plainSearch,
     filter: {
       ...filterOf(id === "" ? [] : [id]),
       pipelineId: query.text("pipeline"),
@@ -44,7 +46,7 @@ export async function selectLetters(
       errorCode: query.text("code"),
     },
     reason: isHidden ? "" : asked,
-    text: query.text("find"),
+    text: query.sought,
   };
   const ids = new Map<number, string[]>();
   const groups = new Map<string, ReasonGroup>();
@@ -85,16 +87,12 @@ export async function selectLetters(
   return { ids, groups: sorted, warnings };
 }
 
-/** Filters that together select exactly these ids. An empty list has none, as an empty filter selects all. */
-export function* filtersOf(
-  ids: readonly string[] = [],
-): Generator<DeadLetterFilter> {
-  for (let at = 0; at < ids.length; at += letterIdsMax) {
-    yield filterOf(ids.slice(at, at + letterIdsMax));
-  }
+/** Filters that together select exactly these ids. */
+export function filtersOf(ids: readonly string[] = []): DeadLetterFilter[] {
+  return Array.from(idParts(ids), filterOf);
 }
 
-function filterOf(deadLetterIds: string[]): DeadLetterFilter {
+export function filterOf(deadLetterIds: string[]): DeadLetterFilter {
   return {
     pipelineId: "",
     stageId: "",

@@ -10,6 +10,17 @@ export const surveyMsMax = 30_000;
 export const surveyTimeoutMs = 1_500;
 /** With an older list of problems, a frame waits for a new one. */
 export const problemsAgeMsMax = 5_000;
+/** With older figures, a frame waits for a new survey. A large cluster has none while no browser watches. */
+export const surveyAgeMsMax = 2 * pointMs;
+/** If successive surveys count so many records, a rate is that of the latest one. */
+export const steadyRecords = 20;
+/** Otherwise it is the average of so many surveys with records, if their counts and their times are this close. */
+export const rhythmArrivalsMin = 3;
+export const rhythmArrivalsMax = 8;
+export const rhythmSizeFactor = 4;
+export const rhythmGapMsMax = 70_000;
+/** With an older record in flight, the banner is not green. */
+export const longWaitMs = 20_000;
 /** Age at which a point is removed from its plot. */
 export const historyMs = 3_600_000;
 /** Pipelines and stages with plots, each 40 kB at most. Further ones have their present figures only. */
@@ -35,10 +46,12 @@ export const passingPerSecond = 5;
 
 /** Dead letters on one page. */
 export const lettersPerPage = 20;
-/** Bytes of a payload, key or other field that are shown. The rest is cut. */
+/** Bytes of a payload, key or other field that are shown. The rest is cut, except in the details of a dead letter. */
 export const shownBytesMax = 4_096;
-/** Time for a router to find, list, replay or discard dead letters. It then starts with no further ones. */
+/** Time for a router to find, list or discard dead letters. It then starts with no further ones. */
 export const lettersTimeoutMs = 20_000;
+/** Time for which the request for a replay waits for its end. The replay goes on after that. */
+export const replayAnswerMs = 5_000;
 
 /** Characters of a line in the file of a pipeline. The rest is cut, as a bundled function has very long lines. */
 export const fileLineCharsMax = 500;

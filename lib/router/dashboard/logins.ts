@@ -57,6 +57,12 @@ class Tickets {
   delete(id: string): void {
     this.#tickets.delete(id);
   }
+
+  keepOnly(isKept: (token: string) => boolean): void {
+    for (const [id, { token }] of this.#tickets) {
+      if (!isKept(token)) this.#tickets.delete(id);
+    }
+  }
 }
 
 export class Logins {
@@ -138,6 +144,16 @@ export class Logins {
     return this.#cookie(headers, "", 0);
   }
 
+  /** Ends the logins and links of revoked tokens for good, so that a line that is put back revives none. */
+  endRevoked(): void {
+    const isReader = (token: string): boolean => {
+      const caller = this.#parts.access.callerOfToken(token);
+      return caller !== undefined && readerRoles.includes(caller.role);
+    };
+    this.#logins.keepOnly(isReader);
+    this.#codes.keepOnly(isReader);
+  }
+
   #requireReader(token: string): void {
     const role = this.#parts.access.callerOfToken(token)?.role;
     if (role === undefined) {
@@ -161,12 +177,16 @@ export class Logins {
   }
 
   #cookie(headers: Headers, id: string, lastsMs: number): string {
+    const { httpAddr, grpc } = this.#parts;
+    const hasTls = grpc.tls !== undefined && !isLoopbackAddress(httpAddr);
+    // A proxy can add TLS to a plain port.
+    const isSecure = hasTls || headers.get("origin")?.startsWith("https:");
     return [
       `${cookieNameOf(headers)}=${id}`,
       `Max-Age=${lastsMs / 1_000}`,
       "HttpOnly",
       "SameSite=Strict",
-      ...headers.get("origin")?.startsWith("https:") ? ["Secure"] : [],
+      ...isSecure ? ["Secure"] : [],
     ].join("; ");
   }
 }

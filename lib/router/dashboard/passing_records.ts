@@ -20,6 +20,7 @@ export function passingRecords(
 ): ReadableStream<Uint8Array> {
   const left = new AbortController();
   const answers = tails.tail({
+    where: "",
     pipelineId: query.text("pipeline"),
     stageId: query.text("stage"),
     recordsPerSecond: passingPerSecond,
@@ -54,7 +55,7 @@ function eventOf({ nodeId, records, error }: TailResponse): PassingRecords {
       const { id, payload } = record!;
       return {
         id: `${id?.sourceId}:${id?.partition}:${id?.sequenceNumber}`,
-        payload: shownBytes(payload, wholeBytes || payload.length),
+        payload: shownBytes(payload, { size: wholeBytes || payload.length }),
       };
     }),
     error: error && `Records of router ${nodeId} are missing: ${error}`,

@@ -2,12 +2,13 @@
 import type { ListedProblem } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { ownEntry } from "../../base/own_entry.ts";
 import { changeText, earlierVersions } from "../../metadata/state/history.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
-import { hostedPlans } from "../../plan/stored_plan.ts";
+import { configOf, hostedPlans } from "../../plan/stored_plan.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import {
   readerSuffix,
@@ -19,6 +20,7 @@ import { sentenceFor, shownProcess } from "../../net/access/shown_sentences.ts";
 import { worstOf } from "./banner.ts";
 import { causesOf } from "./blame.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
+import { activityOf } from "./pipeline_activity.ts";
 import { shapeOf } from "./pipeline_shape.ts";
 import type { Query } from "./query.ts";
 import { shownPipelines, type ShownSurvey } from "./shown_parts.ts";
@@ -49,6 +51,16 @@ interface Facts {
   readonly problems: ReadonlyMap<string, readonly ListedProblem[]>;
 }
 
+/** The state replaces the object of a pipeline at each change. */
+const labels = new WeakMap<Readonly<Pipeline>, readonly string[]>();
+
+function labelsOf(pipeline: Readonly<Pipeline>): readonly string[] {
+  return labels.getOrInsertComputed(pipeline, () => {
+    const { name, description } = configOf(pipeline);
+    return [name, description];
+  });
+}
+
 export async function overview(
   state: State,
   survey: ShownSurvey,
@@ -69,9 +81,11 @@ export async function overview(
     return known ? "used" : "idle";
   };
   const listed = shownPipelines(state.pipelines, reach).list();
-  const found = listed.filter(({ pipelineId }) =>
-    query.finds(shownIds(state.pipelines, pipelineId).pipelineId)
-  );
+  const isFound = (pipeline: Readonly<Pipeline>): boolean => {
+    const { pipelineId } = shownIds(state.pipelines, pipeline.pipelineId);
+    return query.finds(pipelineId, ...labelsOf(pipeline));
+  };
+  const found = query.sought === "" ? listed : listed.filter(isFound);
   const byRank = Object.groupBy(found, rankOf);
   const shown = ranks.flatMap((rank) => byRank[rank] ?? []).slice(0, rowsMax);
   const graphs = [];
@@ -176,8 +190,9 @@ function mirrorOf(
 function rowOf(
   state: State,
   pipeline: Readonly<Pipeline>,
-  { survey: { traffic, letters }, gaps, problems }: Facts,
+  { survey, gaps, problems }: Facts,
 ): PipelineRow {
+  const { traffic, letters, missing, routers } = survey;
   const { pipelineId: id, enabled } = pipeline;
   const { figures, isTroubled, lags } = traffic.pipelines.get(id) ??
     idlePipeline;
@@ -188,6 +203,17 @@ function rowOf(
   return {
     id: shown,
     enabled,
+    activity: activityOf({
+      ...figures,
+      enabled,
+      problems: problems.get(shown) ?? [],
+      deadLetters,
+      isComplete: missing.length === 0,
+    }),
+    rejected: routers.values().reduce(
+      (sum, { rejected }) => sum + (ownEntry(rejected, id) ?? 0),
+      0,
+    ),
     severity: worstOf(problems.get(shown)),
     isTroubled: isTroubled || gaps.some(({ pipelineId }) => pipelineId === id),
     ...mirrorOf(state, pipeline),
@@ -219,7 +245,8 @@ async function graphOf(
   const shown = shownIds(state.pipelines, pipelineId);
   const stored = storedIds(state.pipelines, shown.pipelineId);
   const shape = await shapeOf(pipeline, query.text("narrow") !== "");
-  const { stages } = survey.traffic.pipelines.get(pipelineId) ?? idlePipeline;
+  const { stages, bufferFill } = survey.traffic.pipelines.get(pipelineId) ??
+    idlePipeline;
   const letters = survey.letters.filter((each) =>
     each.pipeline === shown.pipelineId
   );
@@ -251,6 +278,7 @@ async function graphOf(
   return {
     ...rowOf(state, pipeline, facts),
     ...shape,
+    bufferFill,
     version,
     gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((
       { stageId, gaps },
@@ -263,7 +291,7 @@ async function graphOf(
       condition: query.text("files") === "true" ? edge.condition : "",
       rate: stages.get(stored.stage(edge.from))?.edgeRates.get(
         stored.stage(edge.to),
-      ) ?? 0,
+      )?.perSecond ?? 0,
     })),
   };
 }

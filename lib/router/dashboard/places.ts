@@ -3,12 +3,9 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   DeadLetter,
   DeadLetterFilter,
-  DiscardDeadLettersRequest,
   DiscardResult,
   FoundDeadLetters,
-  ListDeadLettersRequest,
-  ReplayDeadLettersRequest,
-  ReplayResult,
+  ReplayJob,
   SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import type {
@@ -20,12 +17,8 @@ import type {
   StageErrorsRequest,
 } from "../../../proto/messages/tail.ts";
 import { type Method, rawMethod } from "../../../proto/service.ts";
-import {
-  lettersService,
-  recordTailService,
-  registryService,
-} from "../../../proto/services.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { recordTailService, registryService } from "../../../proto/services.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
 import {
@@ -35,22 +28,18 @@ import {
   type RouterPlace,
   sidecarCallee,
 } from "../../metadata/consensus/other_routers.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { runningPlaces } from "../../metadata/state/sidecar_reach.ts";
 import { type Callee, ChannelPool, urlOf } from "../../net/channel_pool.ts";
-import { warningsBehind } from "../../plan/replay_checks.ts";
-import { configOf } from "../../plan/stored_plan.ts";
 import type { ClusterProblems } from "../problems/cluster_problems.ts";
 import type { AdminHandler } from "../handlers/admin_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import type { TailHandler } from "../handlers/tail_handler.ts";
 import type { ClusterLetterHandler } from "../letters/cluster_letter_handler.ts";
 import { heartbeatsAskedMax, surveyTimeoutMs } from "./limits.ts";
-import { Plan } from "../../plan/plan.ts";
-import { shownConfig } from "../../plan/shown_ids.ts";
 
-const { list } = lettersService.methods;
 const { getActivity } = dataPlaneService.methods;
 const { getStageErrors } = recordTailService.methods;
 
@@ -69,7 +58,7 @@ export interface OwnRouter {
   readonly problems: ClusterProblems["report"];
   readonly letters: Pick<
     ClusterLetterHandler,
-    "discard" | "list" | "replay" | "search" | "setAside"
+    "discard" | "jobs" | "letters" | "listReplays" | "search" | "setAside"
   >;
 }
 
@@ -109,14 +98,6 @@ export class Places {
     return expectedMembers(this.#parts).map(({ id }) => id);
   }
 
-  /** The warnings for a replay of dead letters from these stages. */
-  replayWarnings(pipelineId: string, stages: readonly string[]): string[] {
-    const stored = this.#parts.replicated.state.pipelines.shownAs(pipelineId);
-    return stored
-      ? warningsBehind(new Plan(shownConfig(configOf(stored))), stages)
-      : [];
-  }
-
   /** All routers, and the live sidecars. Closes the connections to processes that have left. */
   refresh(): readonly Place[] {
     const { nodeId, own, replicated: { state } } = this.#parts;
@@ -131,9 +112,11 @@ export class Places {
       ...this.routerIds.map((id) => ({
         name: routerName(id),
         activity: async (request: GetActivityRequest) =>
-          id === nodeId
-            ? await own.activity(request)
-            : await this.#call(this.#urlOf(id), getActivity, request),
+          id === nodeId ? await own.activity(request) : await this.#call(
+            routerCallee(this.#parts, this.#urlOf(id)),
+            getActivity,
+            request,
+          ),
       })),
       ...sidecars.map((sidecar) => ({
         name: `sidecar ${sidecar.sidecarId}`,
@@ -217,23 +200,32 @@ export class Places {
     }
   }
 
-  async *letters(
+  letters(
     nodeId: number,
-    request: ListDeadLettersRequest,
+    filter: DeadLetterFilter,
     signal: AbortSignal,
-  ): AsyncGenerator<DeadLetter> {
-    const { letters } = this.#parts.own;
-    for await (const bytes of letters.list(at(nodeId, request), { signal })) {
-      yield list.response.decode(bytes);
-    }
+  ): AsyncIterable<DeadLetter> {
+    const own = { ...filter, nodeId: BigInt(nodeId) };
+    return this.#parts.own.letters.letters(own, signal);
   }
 
-  replay(
+  get replayJobs(): ClusterLetterHandler["jobs"] {
+    return this.#parts.own.letters.jobs;
+  }
+
+  /** A router that lacks the method has no jobs. */
+  async replays(
     nodeId: number,
-    request: ReplayDeadLettersRequest,
-    signal: AbortSignal,
-  ): AsyncIterable<MessageInit<ReplayResult>> {
-    return this.#parts.own.letters.replay(at(nodeId, request), { signal });
+    filter: DeadLetterFilter,
+    context: Pick<CallContext, "signal" | "reach">,
+  ): Promise<readonly ReplayJob[]> {
+    const { letters } = this.#parts.own;
+    try {
+      return (await letters.listReplays(at(nodeId, { filter }), context)).jobs;
+    } catch (error) {
+      if (hasCode(error, Code.Unimplemented)) return [];
+      throw error;
+    }
   }
 
   search(
@@ -247,12 +239,9 @@ export class Places {
     return this.#parts.own.letters.search(at(nodeId, request), context);
   }
 
-  discard(
-    nodeId: number,
-    request: DiscardDeadLettersRequest,
-  ): Promise<DiscardResult> {
-    const signal = this.#closing;
-    return this.#parts.own.letters.discard(at(nodeId, request), { signal });
+  discard(nodeId: number, filter: DeadLetterFilter): Promise<DiscardResult> {
+    const request = at(nodeId, { filter, yes: false });
+    return this.#parts.own.letters.discard(request, { signal: this.#closing });
   }
 
   close(): Promise<void> {

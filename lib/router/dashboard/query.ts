@@ -3,12 +3,13 @@ import { invalidArgument } from "../../base/errors.ts";
 
 export class Query {
   readonly #parameters: URLSearchParams;
-  readonly #sought: string;
+  /** The text of the search field, without the spaces around it. */
+  readonly sought: string;
 
   /** `search` is the query string of a URL. */
   constructor(search: string) {
     this.#parameters = new URLSearchParams(search);
-    this.#sought = this.text("find").toLowerCase();
+    this.sought = this.text("find").trim();
   }
 
   /** Empty if the parameter is absent. */
@@ -25,6 +26,7 @@ export class Query {
 
   /** True if one of `texts` contains the text of the search field. */
   finds(...texts: readonly string[]): boolean {
-    return texts.some((text) => text.toLowerCase().includes(this.#sought));
+    const sought = this.sought.toLowerCase();
+    return texts.some((text) => text.toLowerCase().includes(sought));
   }
 }

@@ -7,35 +7,33 @@ import type { Query } from "./query.ts";
 import { refusalOf, type Route } from "./route_names.ts";
 import type { Session } from "./types.ts";
 
-export type LimitGuard = Pick<Guard, "access" | "refusalBeyondLimits">;
+export type LimitGuard = Pick<Guard, "access" | "noteRefusal">;
 
 export interface RequestLimit {
-  /** Undefined if the login is served everything, as it is while tokens are optional. */
+  /** Undefined if the login is served everything. */
   readonly reach: Reach | undefined;
   /** False if a stream must end: its token has other limits now, or its pipeline has a name out of reach. */
   holds(now: Session): boolean;
 }
 
-/** Throws PermissionDenied if the request names something out of reach. */
+/** Throws PermissionDenied if the request names something out of reach. The limits of a login also hold while tokens are optional. */
 export function requestLimit(
   guard: LimitGuard,
   route: Route,
   query: Query,
   { name = "", only }: Session,
 ): RequestLimit {
-  const { isRequired, facts } = guard.access;
-  const isSame = (now: Session) => !isRequired || now.only === only;
+  const { facts } = guard.access;
+  const isSame = (now: Session) => now.only === only;
   if (only === undefined) return { reach: undefined, holds: isSame };
   const patterns = NamePatterns.of(only), reach = new Reach(patterns, facts);
   const why = () => refusalOf(route, query, reach);
-  const refusal = guard.refusalBeyondLimits(
-    { client: "dashboard", path: route },
-    { name, only: patterns },
-    why(),
-  );
-  if (refusal) throw new ConveyorError(Code.PermissionDenied, refusal);
-  if (!isRequired || patterns.matchesAll) {
-    return { reach: undefined, holds: isSame };
+  const reason = why();
+  if (reason !== undefined) {
+    const call = { client: "dashboard", path: route };
+    const refusal = guard.noteRefusal(call, { name, only: patterns }, reason);
+    throw new ConveyorError(Code.PermissionDenied, refusal);
   }
+  if (patterns.matchesAll) return { reach: undefined, holds: isSame };
   return { reach, holds: (now) => isSame(now) && why() === undefined };
 }

@@ -28,6 +28,7 @@ export const routeNames = {
   "GET /api/file": byPipeline,
   "GET /api/letters": byFilter,
   "GET /api/download": byFilter,
+  "GET /api/replays": byFilter,
   "POST /api/replay": byPipeline,
   "POST /api/discard": byPipeline,
   "POST /api/aside": byPipeline,

@@ -2,14 +2,16 @@
 /** The figures of one stage, one pipeline or the cluster: now, and over the last hour. */
 import { quantileMs } from "../../monitor/histogram.ts";
 import { historyMs } from "./limits.ts";
+import { Rate } from "./rate.ts";
 import type { Amount, Figures, Point, Trend } from "./types.ts";
 
 export class Series {
   /** False if the series keeps no points. */
   readonly hasHistory: boolean;
-  #rate = 0;
+  readonly #rate = new Rate();
   #waiting = 0;
-  #oldestMs = 0;
+  #inFlightMs = 0;
+  #lagMs = 0;
   /** By unit. */
   readonly #lags = new Map<string, number>();
   readonly #points: Point[] = [];
@@ -26,7 +28,12 @@ export class Series {
   get figures(): Figures {
     const latencies = [...this.#latenciesBefore];
     addTo(latencies, this.#latencies);
-    return this.#figuresOf(this.#rate, latencies);
+    return this.#figuresOf(this.#rate.perSecond, latencies);
+  }
+
+  /** The age of the oldest record without an ack. */
+  get inFlightMs(): number {
+    return this.#inFlightMs;
   }
 
   get lags(): Amount[] {
@@ -39,27 +46,28 @@ export class Series {
   }
 
   beginSurvey(): void {
-    this.#rate = this.#waiting = this.#oldestMs = 0;
-    this.#lags.clear();
+    this.#waiting = this.#inFlightMs = this.#lagMs = 0;
+    if (this.#lags.size > 0) this.#lags.clear();
   }
 
   addWaiting(records: number, oldestMs = 0): void {
     this.#waiting += records;
-    this.#oldestMs = Math.max(this.#oldestMs, oldestMs);
+    this.#inFlightMs = Math.max(this.#inFlightMs, oldestMs);
   }
 
   addLag({ amount, unit }: Amount, ageMs: number): void {
     this.#lags.set(unit, amount + (this.#lags.get(unit) ?? 0));
-    this.addWaiting(0, ageMs);
+    this.#lagMs = Math.max(this.#lagMs, ageMs);
   }
 
-  /** Adds the records that one process has finished in the last `seconds`. */
-  addFinished(
-    records: number,
-    seconds: number,
-    latencies: readonly number[],
-  ): void {
-    this.#rate += records / seconds;
+  /** Ends a survey that was made `seconds` after the last one. */
+  endSurvey(seconds: number): void {
+    this.#rate.endSurvey(seconds);
+  }
+
+  /** Adds the records that one process has finished since the last survey. */
+  addFinished(records: number, latencies: readonly number[]): void {
+    this.#rate.add(records);
     this.#records += records;
     addTo(this.#latencies, latencies);
   }
@@ -87,7 +95,7 @@ export class Series {
     return {
       rate: rounded(rate),
       waiting: this.#waiting,
-      oldestMs: this.#oldestMs,
+      oldestMs: Math.max(this.#inFlightMs, this.#lagMs),
       p50Ms: quantile(0.5),
       p99Ms: quantile(0.99),
     };

@@ -4,13 +4,20 @@ import type { Sidecar } from "../../../proto/messages/state.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import type { Survey } from "./survey.ts";
+import type { StageTraffic } from "./traffic.ts";
 import type { Figures, Trend } from "./types.ts";
 
 export type PipelineList = Pick<PipelinesView, "get" | "list">;
 
 export type ShownSurvey = Pick<
   Survey,
-  "letters" | "missing" | "traffic" | "trend" | "warnings"
+  | "hasAllLetters"
+  | "letters"
+  | "missing"
+  | "routers"
+  | "traffic"
+  | "trend"
+  | "warnings"
 >;
 
 export function shownPipelines(
@@ -38,16 +45,18 @@ export function shownSidecars(
   }));
 }
 
-/** `traffic` stays whole, because the views look it up by the pipelines that they show. */
+/** `traffic` and `routers` stay whole, because the views look up only the pipelines that they show. */
 export function shownSurvey(
   survey: ShownSurvey & Pick<Survey, "notices">,
   reach: Reach | undefined,
 ): ShownSurvey {
   if (reach === undefined) return survey;
-  const { traffic, letters, missing, notices } = survey;
+  const { traffic, letters, hasAllLetters, missing, notices, routers } = survey;
   const isOwn = (id: string) => reach.has(id, "pipeline");
   return {
     traffic,
+    routers,
+    hasAllLetters,
     letters: letters.filter(({ pipeline }) => isOwn(pipeline)),
     missing: missing.filter((process) => reach.hasProcess(process)),
     warnings: notices.filter(({ process, source }) =>
@@ -55,8 +64,35 @@ export function shownSurvey(
     ).map(({ text }) => text).sort(),
     get trend() {
       const own = [...traffic.pipelines].filter(([id]) => isOwn(id));
-      return sumOfTrends(own.map(([, { trend }]) => trend));
+      const stages = own.flatMap(([, { stages }]) => [...stages.values()]);
+      const sum = sumOfTrends(own.map(([, { trend }]) => trend));
+      return withoutRepeats(sum, stages);
     },
+  };
+}
+
+/** All readers of a source get the same records, which count once. */
+function withoutRepeats(sum: Trend, stages: readonly StageTraffic[]): Trend {
+  const readers = stages.filter(({ source }) => source !== "");
+  const groups = [...Map.groupBy(readers, ({ source }) => source).values()]
+    .filter(({ length }) => length > 1)
+    .map((group) => group.map(({ trend }) => trend));
+  const pointsByTime = groups.map((group) =>
+    Map.groupBy(group.flatMap(({ points }) => points), ({ atMs }) => atMs)
+  );
+  const less = <T extends Figures>(all: T, shared: (readonly Figures[])[]) => {
+    const repeats = shared.flatMap((same) =>
+      same.map(({ rate }) => rate).sort((a, b) => b - a).slice(1)
+    );
+    const rate = repeats.reduce((left, each) => left - each, all.rate);
+    return { ...all, rate: Math.max(0, Math.round(rate * 100) / 100) };
+  };
+  return {
+    ...sum,
+    now: less(sum.now, groups.map((group) => group.map(({ now }) => now))),
+    points: sum.points.map((point) =>
+      less(point, pointsByTime.map((points) => points.get(point.atMs) ?? []))
+    ),
   };
 }
 

@@ -91,7 +91,7 @@ function merged(errors: readonly ErrorRow[]): ErrorRow[] {
 function stuckRow(place: string, stuck: StuckRecord): StuckRow {
   const { record, payloadBytes, reason, attempts, waitedMs, recordName } =
     stuck;
-  const payload = shownBytes(record?.payload, payloadBytes);
+  const payload = shownBytes(record?.payload, { size: payloadBytes });
   return {
     place,
     reason,

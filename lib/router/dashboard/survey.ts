@@ -12,7 +12,7 @@ import {
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
-import { pointMs, surveyMsMax } from "./limits.ts";
+import { pointMs, surveyAgeMsMax, surveyMs, surveyMsMax } from "./limits.ts";
 import type { Place } from "./places.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup, Trend } from "./types.ts";
@@ -49,12 +49,16 @@ export class Survey {
   warnings: readonly string[] = [];
   /** The names of the processes that did not answer. */
   missing: readonly string[] = [];
+  /** False if a router has not answered, so that it may have further dead letters. */
+  hasAllLetters = false;
   readonly #parts: SurveyParts;
   /** The state replaces the object of a pipeline at each change. */
-  readonly #stages = new WeakMap<object, ReadonlyMap<string, boolean>>();
+  readonly #stages = new WeakMap<object, ReadonlyMap<string, string>>();
   #routersBefore = this.routers;
   #lastMs: number;
   #pauseMs = 0;
+  #hasRun = false;
+  #running: Promise<void> | undefined;
 
   constructor(parts: SurveyParts) {
     this.#parts = parts;
@@ -73,15 +77,31 @@ export class Survey {
   /** A large cluster is surveyed less often, and only while a browser watches. */
   isDue(isWatched: boolean): boolean {
     const passedMs = this.#parts.clock.monotonicMs() - this.#lastMs;
-    if (isWatched) return passedMs >= this.watchedPauseMs;
+    // A frame can have asked just now, and a rate over a moment means nothing.
+    if (isWatched) {
+      return passedMs >= Math.max(this.watchedPauseMs, surveyMs / 2);
+    }
     // Hundreds of sidecars can have started since the last survey.
     const sidecarsMs = pauseMsPer.place * this.#parts.state.sidecars.size;
     return passedMs >= pointMs &&
       Math.max(this.#pauseMs, sidecarsMs) <= pointMs;
   }
 
+  /** Resolves when the figures are recent. Without a survey, every pipeline would look idle. */
+  async recent(): Promise<void> {
+    const ageMs = this.#parts.clock.monotonicMs() - this.#lastMs;
+    const isRecent = ageMs <= surveyAgeMsMax + this.watchedPauseMs;
+    if (!this.#hasRun || !isRecent) await this.run(true);
+  }
+
   /** While a browser watches, the routers also measure the lag of their sources more often. */
-  async run(isWatched = false): Promise<void> {
+  run(isWatched = false): Promise<void> {
+    this.#running ??= this.#run(isWatched)
+      .finally(() => this.#running = undefined);
+    return this.#running;
+  }
+
+  async #run(isWatched: boolean): Promise<void> {
     const { clock, state } = this.#parts;
     const startMs = clock.monotonicMs();
     const places = this.#parts.places();
@@ -102,6 +122,8 @@ export class Survey {
     this.missing = places.map(({ name }) => name).filter((name) =>
       !reports.has(name)
     );
+    this.hasAllLetters = !this.missing.some((it) => it.startsWith("router "));
+    this.#hasRun = true;
     this.notices = notices;
     this.warnings = notices.map(({ text }) => text).sort();
     this.#lastMs = startMs;
@@ -122,18 +144,21 @@ export class Survey {
     return passedMs > 0 && usedMs >= 0 ? usedMs / passedMs : undefined;
   }
 
-  #stagesOf(pipelineId: string): ReadonlyMap<string, boolean> | undefined {
+  #stagesOf(pipelineId: string): ReadonlyMap<string, string> | undefined {
     const pipeline = this.#parts.state.pipelines.get(pipelineId);
     if (pipeline === undefined) return undefined;
     const known = this.#stages.get(pipeline);
     if (known) return known;
     const { stages } = outlineOf(pipeline);
     const targets = new Set(stages.flatMap(({ next }) => next));
-    const found = new Map(stages.map(({ id }) => [id, !targets.has(id)]));
+    const found = new Map(stages.map(({ id, service, groupId, labels }) => [
+      id,
+      targets.has(id) ? "" : JSON.stringify([service, groupId, labels]),
+    ]));
     // A durable buffer adds these stages. Its reader is no source here, or records would count twice.
     for (const { id } of stages) {
       if (targets.has(id)) continue;
-      found.set(id + writerSuffix, false).set(id + readerSuffix, false);
+      found.set(id + writerSuffix, "").set(id + readerSuffix, "");
     }
     this.#stages.set(pipeline, found);
     return found;

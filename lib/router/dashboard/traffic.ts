@@ -17,17 +17,30 @@ import { RecentErrors } from "../../records/flow/recent_errors.ts";
 import type { Related } from "../../../proto/messages/common.ts";
 import { mergedRelated } from "../../base/related.ts";
 import { historiesMax, pointMs, reasonsMax } from "./limits.ts";
+import { fillIn } from "../../hosting/stages/buffer_fills.ts";
+import { Rate } from "./rate.ts";
 import { Series } from "./series.ts";
+import type { Fill } from "./types.ts";
 
 /** The counters of one process, by pipeline id. */
 export type Report = Readonly<Record<string, StageActivities>>;
 
-/** For each stage of a pipeline, whether it is a source. Undefined if the pipeline does not exist. */
+/**
+ * For each stage of a pipeline, a text that is the same for the readers of one source, and empty for other stages.
+ * Undefined if the pipeline does not exist.
+ */
 export type StagesOf = (
   pipelineId: string,
-) => ReadonlyMap<string, boolean> | undefined;
+) => ReadonlyMap<string, string> | undefined;
+
+/** What one process has taken in, by source. All readers of a source get the same records, which count once. */
+type Intake = Map<string, Growth>;
+
+type Growth = ReturnType<typeof growthOf>;
 
 export class StageTraffic extends Series {
+  /** As in `StagesOf`. */
+  source = "";
   errors = 0;
   /** The finished records that were neither filtered nor dead letters. */
   passed = 0;
@@ -44,7 +57,7 @@ export class StageTraffic extends Series {
   /** The processes at which it limits its pipeline, by reason and advice. */
   readonly limits: Map<string, string[]> = new Map();
   /** Records per second, by the id of the next stage. */
-  readonly edgeRates: Map<string, number> = new Map();
+  readonly edgeRates: Map<string, Rate> = new Map();
 
   override beginSurvey(): void {
     super.beginSurvey();
@@ -54,16 +67,34 @@ export class StageTraffic extends Series {
       this.callMs =
         0;
     this.lagError = "";
-    this.troubles.clear();
-    this.related.clear();
-    this.limits.clear();
-    this.edgeRates.clear();
+    // `clear` makes a new table, also for an empty map.
+    for (const map of [this.troubles, this.related, this.limits]) {
+      if (map.size > 0) map.clear();
+    }
+  }
+
+  addGrowth(stageId: string, { records, latencies, sent }: Growth): void {
+    this.addFinished(records, latencies);
+    for (const [to, count] of [...sent, ...intoBuffer(stageId, records)]) {
+      this.edgeRates.getOrInsertComputed(to, () => new Rate()).add(count);
+    }
+  }
+
+  override endSurvey(seconds: number): void {
+    super.endSurvey(seconds);
+    for (const rate of this.edgeRates.values()) rate.endSurvey(seconds);
   }
 }
 
 /** Its rate and latency are those of its source stages. */
 export class PipelineTraffic extends Series {
   readonly stages: Map<string, StageTraffic> = new Map();
+  bufferFill: Fill | undefined;
+
+  override beginSurvey(): void {
+    super.beginSurvey();
+    this.bufferFill = undefined;
+  }
 
   get isTroubled(): boolean {
     return this.stages.values().some(({ troubles }) => troubles.size > 0);
@@ -97,11 +128,16 @@ export class Traffic {
       if (series.hasHistory) this.#histories++;
     }
     for (const [place, report] of reports) {
+      const intake: Intake = new Map();
       for (const [id, now] of Object.entries(report)) {
-        this.#addPipeline(place, id, now, atMs, seconds);
+        this.#addPipeline(place, id, now, atMs, intake);
+      }
+      for (const { records, latencies } of intake.values()) {
+        this.cluster.addFinished(records, latencies);
       }
     }
     for (const lag of lags) this.#addLag(lag);
+    for (const series of this.#all()) series.endSurvey(seconds);
     if (this.#reports.size > 0) this.#secondsSincePoint += seconds;
     this.#reports = reports;
     if (this.#secondsSincePoint * 1_000 < pointMs) return;
@@ -116,7 +152,7 @@ export class Traffic {
     id: string,
     now: StageActivities,
     atMs: number,
-    seconds: number,
+    intake: Intake,
   ): void {
     const stages = this.#stagesOf(id);
     if (stages === undefined) return;
@@ -127,21 +163,22 @@ export class Traffic {
     for (const [stageId, status] of Object.entries(now.stages)) {
       if (!stages.has(stageId)) continue;
       const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
-      const { records, latencies, sent } = growthOf(stageId, before, now);
-      for (const series of [stage, pipeline, this.cluster]) {
-        series.addWaiting(
-          Number(status.recordsBuffered),
-          Number(status.oldestMs),
-        );
-        if (series === stage || stages.get(stageId)) {
-          series.addFinished(records, seconds, latencies);
+      stage.source = stages.get(stageId)!;
+      if (status.recordsBuffered > 0n || status.oldestMs > 0n) {
+        const { recordsBuffered, oldestMs } = status;
+        for (const series of [stage, pipeline, this.cluster]) {
+          series.addWaiting(Number(recordsBuffered), Number(oldestMs));
         }
       }
-      for (const [to, count] of [...sent, ...intoBuffer(stageId, records)]) {
-        stage.edgeRates.set(
-          to,
-          (stage.edgeRates.get(to) ?? 0) + count / seconds,
-        );
+      // Most of a thousand pipelines rest.
+      if (hasGrown(stageId, before, now)) {
+        const growth = growthOf(stageId, before, now);
+        stage.addGrowth(stageId, growth);
+        if (stage.source !== "") {
+          pipeline.addFinished(growth.records, growth.latencies);
+          const counted = intake.get(stage.source)?.records ?? -1;
+          if (growth.records > counted) intake.set(stage.source, growth);
+        }
       }
       const { recordsProcessed, recordsFiltered, recordsDeadLettered } = status;
       stage.passed += Math.max(
@@ -173,9 +210,10 @@ export class Traffic {
 
   #addLag({ pipelineId, stageId, lag }: StageLag): void {
     if (!lag || !this.#stagesOf(pipelineId)?.has(stageId)) return;
-    const { unit, error } = lag, amount = Number(lag.amount);
+    const { unit, error, buffer } = lag, amount = Number(lag.amount);
     // A pipeline that has had nothing to do needs no plots.
-    if (amount === 0 && !error && !this.pipelines.has(pipelineId)) return;
+    const isIdle = amount === 0 && !error && !buffer?.oldestAt;
+    if (isIdle && !this.pipelines.has(pipelineId)) return;
     const pipeline = this.#seriesIn(
       this.pipelines,
       pipelineId,
@@ -183,6 +221,7 @@ export class Traffic {
     );
     const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
     stage.lagError ||= error;
+    if (buffer) pipeline.bufferFill = fillIn(buffer);
     if (unit === "") return;
     for (const series of [stage, pipeline, this.cluster]) {
       series.addLag({ amount, unit }, Number(lag.ageMs));
@@ -203,18 +242,21 @@ export class Traffic {
     for (const [id, { stages }] of this.pipelines) {
       const present = this.#stagesOf(id);
       if (present === undefined) this.pipelines.delete(id);
-      for (const stageId of stages.keys()) {
+      for (const [stageId, { edgeRates }] of stages) {
         if (!present?.has(stageId)) stages.delete(stageId);
+        for (const to of edgeRates.keys()) {
+          if (!present?.has(to)) edgeRates.delete(to);
+        }
       }
     }
   }
 
-  *#all(): Generator<Series> {
-    yield this.cluster;
+  #all(): Series[] {
+    const all = [this.cluster];
     for (const pipeline of this.pipelines.values()) {
-      yield pipeline;
-      yield* pipeline.stages.values();
+      all.push(pipeline, ...pipeline.stages.values());
     }
+    return all;
   }
 }
 
@@ -227,6 +269,23 @@ function addPlace(
   if (places === undefined) {
     if (reasons.size < reasonsMax) reasons.set(reason, [place]);
   } else if (places.length < reasonsMax) places.push(place);
+}
+
+/** A source stage measures its records later than it counts them. */
+function hasGrown(
+  stageId: string,
+  before: StageActivities | undefined,
+  now: StageActivities,
+): boolean {
+  const was = ownEntry(before?.stages, stageId)?.recordsProcessed;
+  if (was !== now.stages[stageId]!.recordsProcessed) return true;
+  const old = ownEntry(before?.counts, stageId);
+  const counts = ownEntry(now.counts, stageId);
+  if (!old || !counts) return old !== counts;
+  for (const to in counts.sent) {
+    if (counts.sent[to] !== old.sent[to]) return true;
+  }
+  return counts.latencies.some((count, at) => count !== old.latencies[at]);
 }
 
 /** How much the counters of a stage have grown between two reports of one process. */

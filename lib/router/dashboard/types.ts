@@ -20,6 +20,10 @@ export interface Frame {
   readonly nowMs: number;
   readonly nodeId: number;
   readonly deadLetters: number;
+  /** False if a router has not answered. Each count of dead letters can then be too low. */
+  readonly hasAllLetters: boolean;
+  /** The age of the oldest record without an ack, if that is too long for a green banner. Otherwise 0. */
+  readonly longWaitMs: number;
   /** For programs that read the stream. The page shows `problems` and `missing` instead. */
   readonly warnings: readonly string[];
   readonly problems: Banner;
@@ -109,9 +113,23 @@ export interface Overview {
   readonly graphs: readonly PipelineGraph[];
 }
 
+/** Empty if a pipeline rests with a problem. */
+export type Activity =
+  | "paused"
+  | "held up"
+  | "behind"
+  | "flowing"
+  | "waiting"
+  | "idle"
+  | "unknown"
+  | "";
+
 export interface PipelineRow extends Figures {
   readonly id: string;
   readonly enabled: boolean;
+  readonly activity: Activity;
+  /** The pushed records that it has rejected since its pause. A record counts at each attempt. */
+  readonly rejected: number;
   /** That of its worst open problem. */
   readonly severity: Severity | undefined;
   /** True if a stage waits or has a gap. It is for programs that read the stream: the page shows `severity`. */
@@ -135,6 +153,8 @@ export interface PipelineGraph extends PipelineRow, Totals {
   readonly description: string;
   /** Name of the connector that buffers its records. Empty if none does. */
   readonly buffer: string;
+  /** What the buffer holds, if that is known. */
+  readonly bufferFill: Fill | undefined;
   readonly stages: readonly StageRow[];
   readonly edges: readonly EdgeRow[];
   /** The sources with gaps that no operator has accepted. */
@@ -144,6 +164,14 @@ export interface PipelineGraph extends PipelineRow, Totals {
   }[];
   /** Undefined if the pipeline is too large to draw. */
   readonly layout: Layout | undefined;
+}
+
+/** As in the message `BufferFill`. */
+export interface Fill {
+  readonly bytes: number;
+  readonly waitingBytes: number;
+  readonly capacityBytes: number;
+  readonly oldestMs: number | undefined;
 }
 
 export interface StageRow extends Figures, Totals {
@@ -270,7 +298,7 @@ export interface LetterPage {
   readonly count: number;
   readonly letters: readonly Letter[];
   readonly hasMore: boolean;
-  /** Routers that did not answer, with the reason, and the harm that a replay can do. */
+  /** Routers that did not answer, with the reason. */
   readonly warnings: readonly string[];
 }
 
@@ -280,7 +308,9 @@ export interface Letter extends Omit<LetterGroup, "count"> {
   readonly reason: string;
   readonly attempts: number;
   readonly failedAtMs: number;
-  /** The identity, type, key and metadata of the record. */
+  /** True while a replay has it. */
+  readonly isInUse: boolean;
+  /** The identity, type, key and metadata of the record, its first error, and the source's record. */
   readonly fields: readonly (readonly [name: string, value: string])[];
   readonly payload: string;
 }
@@ -325,10 +355,31 @@ export interface Switched {
   readonly warnings: readonly string[];
 }
 
-export interface ReplayTally {
+/** The progress of a replay. Its counts are those of `ReplayJob`. */
+export interface ReplayView {
+  readonly id: string;
+  readonly pipelines: readonly string[];
+  readonly author: string;
+  readonly startMs: number;
+  /** Absent while it runs. */
+  readonly endMs?: number | undefined;
   readonly settled: number;
   readonly failed: number;
-  /** The first failure at each router. */
+  readonly inUse: number;
+  readonly open: number;
+  /** What has stopped it, and its first failure. */
+  readonly reasons: readonly string[];
+}
+
+export interface StartedReplay extends ReplayView {
+  /** The routers whose dead letters it lacks, with the reason. */
+  readonly warnings: readonly string[];
+}
+
+export interface ReplayList {
+  /** Newest first. */
+  readonly replays: readonly ReplayView[];
+  /** Routers that did not answer, with the reason. */
   readonly warnings: readonly string[];
 }
 

@@ -16,10 +16,16 @@ import {
 import type { State } from "../../metadata/state/state.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
 import type { Reach } from "../../net/access/reach.ts";
+import {
+  errorWithoutWords,
+  problemsWithoutWords,
+} from "../../net/access/service_words.ts";
 import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
+import { shownIds } from "../../plan/shown_ids.ts";
 import { bannerOf } from "./banner.ts";
+import { FailingServices } from "./failing_services.ts";
 import type { ProblemLists } from "./latest_problems.ts";
-import { reasonsMax, rowsMax, surveyMs } from "./limits.ts";
+import { longWaitMs, reasonsMax, rowsMax, surveyMs } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Places, routerName } from "./places.ts";
 import type { Query } from "./query.ts";
@@ -50,6 +56,7 @@ import type {
   SourceView,
   View,
 } from "./types.ts";
+import { viewWithoutWords } from "./view_words.ts";
 
 export interface ViewParts extends RouterPlace {
   readonly survey: Survey;
@@ -62,6 +69,8 @@ interface Shown {
   readonly reach: Reach | undefined;
   readonly survey: ShownSurvey;
   readonly open: readonly ListedProblem[];
+  /** True if it gets the own words of services. */
+  readonly hasWords: boolean;
 }
 
 /** The caller has checked that the names in `query` are in reach. */
@@ -71,9 +80,14 @@ export async function frameOf(
   reach: Reach | undefined,
 ): Promise<Frame> {
   const { nodeId, replicated: { metadata } } = parts;
-  const report = await parts.problems.get(reach);
+  const [whole] = await Promise.all([
+    parts.problems.get(reach),
+    parts.survey.recent(),
+  ]);
+  const hasWords = query.text("words") === "true";
+  const report = hasWords ? whole : problemsWithoutWords(whole);
   const survey = shownSurvey(parts.survey, reach);
-  const shown = { reach, survey, open: report.open };
+  const shown = { reach, survey, open: report.open, hasWords };
   const view = await viewOf(parts, query, shown).catch((error): View => {
     if (!(error instanceof ConveyorError)) throw error;
     return { kind: "error", message: error.message };
@@ -91,12 +105,30 @@ export async function frameOf(
     nowMs: systemClock.nowMs(),
     nodeId,
     deadLetters,
+    hasAllLetters: survey.hasAllLetters,
+    longWaitMs: longWaitIn(parts.replicated.state, shown, view),
     warnings,
     problems: bannerOf(report, view.kind === "pipeline" ? view.graph.id : ""),
     missing: firstRows(survey.missing),
     intervalMs: Math.max(surveyMs, parts.survey.watchedPauseMs),
-    view,
+    view: hasWords ? view : viewWithoutWords(view),
   };
+}
+
+/** A slow or silent service is no problem at first, but its producers wait already. */
+function longWaitIn(
+  state: State,
+  { reach, survey }: Shown,
+  view: View,
+): number {
+  const pipelines = shownPipelines(state.pipelines, reach);
+  const isShown = (id: string) =>
+    view.kind === "pipeline"
+      ? shownIds(state.pipelines, id).pipelineId === view.graph.id
+      : pipelines.get(id) !== undefined;
+  return survey.traffic.pipelines.entries()
+    .filter(([id, { inFlightMs }]) => inFlightMs >= longWaitMs && isShown(id))
+    .reduce((most, [, { inFlightMs }]) => Math.max(most, inFlightMs), 0);
 }
 
 async function viewOf(
@@ -115,7 +147,7 @@ async function viewOf(
     case "letters":
       return lettersView(survey, query);
     case "services":
-      return servicesView(state, shown, await places.heartbeats(), query);
+      return servicesView(parts, shown, await places.heartbeats(), query);
     case "nodes":
       return nodesView(parts);
     case "source":
@@ -146,8 +178,8 @@ function lettersView({ letters }: ShownSurvey, query: Query): LettersView {
 const calm = new Set(["healthy", "flowing", "waiting", "idle"]);
 
 function servicesView(
-  state: State,
-  { reach, survey }: Shown,
+  { replicated: { state, metadata } }: ViewParts,
+  { reach, survey, open, hasWords }: Shown,
   heartbeats: Heartbeats,
   query: Query,
 ): ServicesView {
@@ -157,8 +189,29 @@ function servicesView(
   const keyOf = ({ type, name }: ServiceRow) => serviceKey(type, name);
   const uses = serviceUses(pipelines);
   const stages = serviceTraffic(pipelines, survey.traffic);
-  const registered = services.list({ includeUnhealthy: true })
-    .map((service) => serviceRow(service, heartbeats));
+  const failing = new FailingServices(
+    state,
+    pipelines,
+    survey.traffic,
+    open,
+    hasWords,
+  );
+  // Only a leader ends leases and stores changes of health.
+  const hasLeader = metadata.role.lead !== 0;
+  const registered = services.list({ includeUnhealthy: true }).map((service) =>
+    checked(
+      serviceRow(service, heartbeats, hasWords),
+      failing.ofRegistered(service.identity.serviceId),
+      hasLeader,
+    )
+  );
+  const pods = shownSidecars(sidecars.list(), reach).map((sidecar) =>
+    checked(
+      sidecarRow(sidecar),
+      failing.ofSidecar(sidecar),
+      hasLeader && !survey.missing.includes(`sidecar ${sidecar.sidecarId}`),
+    )
+  );
   const known = new Set(registered.map(keyOf));
   const inPods = new Set(
     sidecars.list().flatMap(({ services }) =>
@@ -171,7 +224,8 @@ function servicesView(
     const { name, address } = all[0]!;
     const active = stages.get(key) ?? [];
     if (address) {
-      addressed.push(unregisteredRow(all, active, stateOf(active, survey)));
+      const found = stateOf(active, failing.ofStages(active), survey);
+      addressed.push(unregisteredRow(all, active, found));
     } else if (!known.has(key) && !inPods.has(name)) {
       missing.push(unregisteredRow(all, active, { health: "missing" }));
     }
@@ -182,10 +236,21 @@ function servicesView(
   });
   const found = missing.concat(withCalls)
     .filter(({ name }) => reach?.has(name) ?? true)
-    .concat(shownSidecars(sidecars.list(), reach).map(sidecarRow), addressed)
+    .concat(pods, addressed)
     .filter(({ id, name, address }) => query.finds(id, name, address))
     .sort((a, b) => rankOf(a) - rankOf(b));
   return { kind: "services", services: firstRows(found) };
+}
+
+/** A stored "healthy" holds only while the calls pass, and while the cluster would notice a death. */
+function checked(
+  row: ServiceRow,
+  trouble: string | undefined,
+  isWatched: boolean,
+): ServiceRow {
+  if (row.health !== "healthy") return row;
+  if (trouble) return { ...row, health: "in trouble", message: trouble };
+  return isWatched ? row : { ...row, health: "unknown" };
 }
 
 function callsOf(stages: readonly StageTraffic[] = []): ServiceRow["calls"] {
@@ -203,9 +268,9 @@ interface ServiceState {
 /** A service at an address sends no heartbeats, so it has the state of its stages. */
 function stateOf(
   stages: readonly StageTraffic[],
+  trouble: string | undefined,
   survey: ShownSurvey,
 ): ServiceState {
-  const [trouble] = stages.flatMap(({ troubles }) => [...troubles.keys()]);
   if (trouble) return { health: "in trouble", trouble };
   const figures = stages.map(({ figures }) => figures);
   if (figures.some(({ rate }) => rate > 0)) return { health: "flowing" };
@@ -236,6 +301,7 @@ function unregisteredRow(
 function serviceRow(
   service: RegisteredService,
   heartbeats: Heartbeats,
+  hasWords: boolean,
 ): ServiceRow {
   const { identity, endpoint, health } = service;
   return {
@@ -244,7 +310,7 @@ function serviceRow(
     type: serviceTypeText(identity.serviceType),
     address: endpoint ? `${hostInUrl(endpoint.host)}:${endpoint.port}` : "",
     health: healthText(service, health.status),
-    message: health.message,
+    message: hasWords ? health.message : errorWithoutWords(health.message),
     leaseMs: service.leaseTtlMs,
     heardAtMs: heartbeats(identity.serviceId),
   };

@@ -8,7 +8,10 @@ import { type FieldViolation, messageOf } from "../../base/errors.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { Unread } from "../../connector/input.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
-import { hasCursor } from "../../hosting/stages/replicated_cursors.ts";
+import {
+  hasCursor,
+  rewoundSinks,
+} from "../../hosting/stages/replicated_cursors.ts";
 import { logGap, type NewGap } from "../../hosting/stages/replicated_gaps.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
@@ -174,6 +177,8 @@ async function knownOf(
     state.offsets.list(name, { first: 0, count: 1 }).length > 0;
   return {
     serversOf: (stage) => servers.get(stage) ?? inputOf(stage)!.servers,
+    isRewound: (stageId) =>
+      !!before && rewoundSinks(state, before).includes(stageId),
     lettersAt: (stageId) => counts?.get(stageId) ?? 0,
     hasRun: ({ config: { id } }, stage) =>
       !probes.readsAll(stage) &&

@@ -16,7 +16,7 @@ import { WaitingRoom } from "./waiting_room.ts";
 
 export type EventFlow = Pick<
   Flow,
-  "openSource" | "entriesOfSource" | "counters" | "isDraining"
+  "openSource" | "entriesOfSource" | "counters" | "isDraining" | "bounds"
 >;
 
 export class EventIntake {
@@ -49,12 +49,23 @@ export class EventIntake {
     }
     signal.throwIfAborted();
     if (count === 0) return { settled: 0 };
+    this.#requireFit(request);
     const batch = batchOfEvents(request, this.#partition, this.#next);
     this.#next += count;
     releaseBytes(message);
     if (canonical !== message) releaseBytes(canonical);
     // An `await` would keep the request in memory for the whole call.
     return this.#callsOf(sourceId).push(batch, signal);
+  }
+
+  /** The flow would refuse the events too, but only after they are copied twice. */
+  #requireFit({ sourceId, count, message, canonical }: EventRequest): void {
+    const { recordBytesMax, bytesMax } = this.#flow.bounds;
+    if (canonical.length <= (count === 1 ? recordBytesMax : bytesMax)) return;
+    releaseBytes(message);
+    this.#flow.counters.rejected += count;
+    const reason = count === 1 ? Rejection.RecordTooLarge : Rejection.TooLarge;
+    throw rejectedEvents(sourceId, reason);
   }
 
   /** Open calls know the answer without a search. */
@@ -73,6 +84,7 @@ export class EventIntake {
     if (this.#flow.isDraining) throw stopping("accept records");
     if (this.#hasPipeline(sourceId)) return;
     this.#flow.counters.rejected += count;
+    this.#flow.counters.untaken.add(sourceId, count);
     throw rejectedEvents(sourceId, Rejection.NoPipeline);
   }
 

@@ -38,6 +38,7 @@ import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import { checkedPlan, versionOf } from "./pipeline_checks.ts";
 import {
   drained,
+  needsCursors,
   pendingMessages,
   pendingNow,
   type PendingPort,
@@ -304,10 +305,15 @@ export class AdminHandler implements AdminHandlers {
     context: CallContext,
   ): Promise<MessageInit<DisablePipelineResponse>> {
     await using search = this.pending.search(pipelineId);
-    const { pipelines } = this.#replicated.state;
+    const { state } = this.#replicated, { pipelines } = state;
     const isEnabled = () => pipelines.get(pipelineId)?.enabled === true;
     const found = drain
-      ? await drained(search, context, isEnabled)
+      ? await drained(
+        search,
+        context,
+        isEnabled,
+        needsCursors(state, pipelineId),
+      )
       : await pendingNow(search, context);
     if (isEnabled()) {
       const id = shownIds(pipelines, pipelineId).pipelineId;

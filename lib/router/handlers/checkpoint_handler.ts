@@ -156,6 +156,15 @@ export class CheckpointHandler implements CheckpointHandlers {
     return await this.#resets.toTime(request, context);
   };
 
+  resetSourceForSinks: CheckpointHandlers["resetSourceForSinks"] = async (
+    request,
+    context,
+  ) => {
+    requiredString("source_id", request.sourceId);
+    await this.#replicated.upToDate(context.signal);
+    return await this.#resets.forSinks(request, context);
+  };
+
   skipRefusedRecords: CheckpointHandlers["skipRefusedRecords"] = async (
     request,
     context,

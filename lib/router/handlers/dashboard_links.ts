@@ -9,6 +9,7 @@ import { reachedAt } from "../router_options.ts";
 export interface ServedDashboard {
   /** Where it listens: `host:port`. */
   readonly address: string;
+  readonly scheme: "http" | "https";
   readonly dashboard: Pick<Dashboard, "newLink">;
 }
 
@@ -25,7 +26,8 @@ export function dashboardLinks(
       }
       const called = URL.parse(`http://${host}`)?.origin ?? "";
       const path = served.dashboard.newLink(bearerOf(metadata));
-      return { url: `http://${reachedAt(served.address, called)}${path}` };
+      const address = reachedAt(served.address, called);
+      return { url: `${served.scheme}://${address}${path}` };
     },
   };
 }

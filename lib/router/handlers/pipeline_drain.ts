@@ -14,6 +14,8 @@ import {
 } from "../limits.ts";
 import { timeoutMsMax } from "../../base/limits.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 
 /** Records of a pipeline in flight at one router or sidecar. */
 export interface PendingAt {
@@ -54,20 +56,22 @@ export function pendingNow(
 
 /**
  * Waits until nothing is in flight, or until shortly before the caller's timeout. Ends early if
- * `isEnabled` says that the pipeline was enabled again.
+ * `isEnabled` says that the pipeline was enabled again. With `awaitsCursors`, it also waits for the end of all reads.
  */
 export async function drained(
   search: PendingSearch,
   caller: Caller,
   isEnabled: () => boolean,
+  awaitsCursors = false,
 ): Promise<readonly PendingAt[]> {
+  const isBusy = (at: PendingAt) => waits(at) || awaitsCursors && at.reads;
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), patienceMs(caller));
   const signal = AbortSignal.any([caller.signal, late.signal]);
   try {
     let found = await pendingNow(search, caller);
     let pauseMs = drainLookMs;
-    while (found.some(waits) && !isEnabled() && !late.signal.aborted) {
+    while (found.some(isBusy) && !isEnabled() && !late.signal.aborted) {
       try {
         await delay(pauseMs, undefined, { signal });
         found = await search.look(drainAskTimeoutMs, signal);
@@ -80,6 +84,19 @@ export async function drained(
   } finally {
     clearTimeout(timer);
   }
+}
+
+/**
+ * True if a drain must wait for the last cursors, because the buffer counts its records as unsettled until then. The
+ * reads of a shared source would not end.
+ */
+export function needsCursors(state: State, pipelineId: string): boolean {
+  const pipeline = state.pipelines.get(pipelineId);
+  if (!pipeline || !storedPlan(pipeline).config.buffer) return false;
+  const own = state.sourceIdsOf(pipeline);
+  return !state.pipelines.list().some((other) =>
+    other.enabled && state.sourceIdsOf(other).some((id) => own.includes(id))
+  );
 }
 
 /** The places with records, or of unknown state, as text for callers. */

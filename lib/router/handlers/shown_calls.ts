@@ -20,6 +20,7 @@ import type { ClusterTraces } from "../cluster_traces.ts";
 import type { CheckpointHandler } from "./checkpoint_handler.ts";
 import type { TailHandler } from "./tail_handler.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { meantSource } from "../../plan/rewind_checks.ts";
 
 /** A restore replaces the parts of the state, so they are read at each call. */
 export interface HasPipelines {
@@ -189,11 +190,12 @@ export function shownOffsets(
 ): Pick<CheckpointHandler, keyof CheckpointHandler> {
   const bySource = <Request extends { readonly sourceId: string }, Answer>(
     method: (request: Request, call: CallContext) => Answer | Promise<Answer>,
+    isReset = false,
   ) =>
   async (request: Request, call: CallContext): Promise<Answer> => {
     if (!request.sourceId.includes("/")) return await method(request, call);
     const { pipelines } = await replicated.upToDate(call.signal);
-    const sourceId = storedSourceId(pipelines, request.sourceId);
+    const sourceId = meantSource(pipelines, request.sourceId, isReset);
     try {
       return await method({ ...request, sourceId }, call);
     } catch (cause) {
@@ -209,8 +211,9 @@ export function shownOffsets(
   return {
     ...handler,
     getSourceOffset: bySource(handler.getSourceOffset),
-    resetSourceOffset: bySource(handler.resetSourceOffset),
-    resetSourceToTime: bySource(handler.resetSourceToTime),
+    resetSourceOffset: bySource(handler.resetSourceOffset, true),
+    resetSourceToTime: bySource(handler.resetSourceToTime, true),
+    resetSourceForSinks: bySource(handler.resetSourceForSinks, true),
     skipRefusedRecords: bySource(handler.skipRefusedRecords),
     getWatermark: bySource(handler.getWatermark),
     getPipelineCheckpoints: (request, call) =>

@@ -23,7 +23,7 @@ const codec = checkpointService.methods.getSourceOffset.response;
 export interface OffsetQuestion {
   readonly state: Pick<
     State,
-    "offsets" | "partitionHolds" | "checkpoints" | "position"
+    "offsets" | "partitionHolds" | "checkpoints" | "pipelines" | "position"
   >;
   /** The name under which the progress of the source is stored. */
   readonly name: string;

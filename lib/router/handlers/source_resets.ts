@@ -1,6 +1,7 @@
 /** Resets a source to a number, to its beginning, or to a time. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
+  ResetSourceForSinksRequest,
   ResetSourceOffsetRequest,
   ResetSourceOffsetResponse,
   ResetSourceToTimeRequest,
@@ -13,7 +14,12 @@ import type {
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { wordsOf } from "../../builtin/connectors.ts";
 import { firstNumber } from "../../connector/cursor/cursor_store.ts";
-import { findTime, sinceOf } from "../../hosting/stages/find_time.ts";
+import {
+  connectorOf,
+  findTime,
+  moveWarnings,
+  sinceOf,
+} from "../../hosting/stages/find_time.ts";
 import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
 import { checkResetOfTotals } from "../../hosting/stages/reset_totals.ts";
 import {
@@ -32,15 +38,24 @@ import { startSavesAtOnce } from "../limits.ts";
 import { audit } from "./audit.ts";
 import { holdsIn } from "./offset_maps.ts";
 import { requestIdOf } from "./request_id.ts";
+import { rewind, type RewindParts } from "./source_rewinds.ts";
+import { keepsSettled } from "../../plan/rewind_checks.ts";
+import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 
 /** Each method needs a state that is up to date. */
 export class SourceResets {
   readonly #replicated: ReplicatedState;
   readonly #host: ConnectorHost | undefined;
+  readonly #parts: RewindParts;
 
-  constructor(replicated: ReplicatedState, host?: ConnectorHost) {
+  constructor(
+    replicated: ReplicatedState,
+    host?: ConnectorHost,
+    services?: RewindParts["services"],
+  ) {
     this.#replicated = replicated;
     this.#host = host;
+    this.#parts = { replicated, host, services };
   }
 
   async toNumber(
@@ -49,10 +64,20 @@ export class SourceResets {
   ): Promise<MessageInit<ResetSourceOffsetResponse>> {
     const { state } = this.#replicated;
     this.#requireWayBack(sourceId);
-    if (next > 0n && storedCursor(state, sourceId, partition ?? 0)) {
+    const isKept = this.#isKeptBuffer(sourceId);
+    if (
+      next > 0n && (isKept || storedCursor(state, sourceId, partition ?? 0))
+    ) {
       const rule =
         "must be 0, because a source with cursors can only start again at its beginning, or at a time";
       throw invalidArgument("next", rule, next);
+    }
+    if (isKept) {
+      const { cursors, warnings } = await rewind(this.#parts, {
+        sourceId,
+        partition,
+      }, context);
+      return { partitions: Object.keys(cursors).map(Number), warnings };
     }
     const partitions = partition === undefined ? [] : [partition];
     const started = partition === undefined
@@ -61,7 +86,7 @@ export class SourceResets {
     if (this.#host) {
       await checkResetOfTotals(this.#host, state, sourceId, started);
     }
-    await this.#saveStarts(sourceId, started, [], context.signal);
+    await this.#saveStarts(sourceId, started, new Map(), context.signal);
     const { holds } = holdsIn(state, sourceId, partition);
     await this.#reset({ sourceId, partitions, next }, context);
     audit(context, "offsets reset", { source: sourceId });
@@ -82,26 +107,16 @@ export class SourceResets {
   }
 
   async toTime(
-    { sourceId, partition, time }: ResetSourceToTimeRequest,
+    request: ResetSourceToTimeRequest,
     context: CallContext,
   ): Promise<MessageInit<ResetSourceToTimeResponse>> {
-    const { state } = this.#replicated;
+    const { state } = this.#replicated, { sourceId, time } = request;
     this.#requireWayBack(sourceId);
-    const { cursors, warnings } = await findTime(
-      this.#host,
-      state,
-      sourceId,
-      time,
-    );
-    if (partition !== undefined && partition >= cursors.length) {
-      const rule = `must be a partition of "${sourceId}", from 0 to ${
-        cursors.length - 1
-      }`;
-      throw invalidArgument("partition", rule, partition);
+    if (this.#isKeptBuffer(sourceId)) {
+      return await rewind(this.#parts, request, context);
     }
-    const partitions = partition === undefined
-      ? [...cursors.keys()]
-      : [partition];
+    const { cursors, warning } = await findTime(this.#host, state, request);
+    const partitions = [...cursors.keys()];
     await this.#saveStarts(sourceId, partitions, cursors, context.signal);
     // A reset needs an offset, which a partition without delivered records lacks.
     const unread = partitions.filter((each) => !state.position(sourceId, each))
@@ -111,8 +126,27 @@ export class SourceResets {
     audit(context, "offsets reset", { source: sourceId, to: time });
     const places = partitions.map((
       each,
-    ) => [each, wordsOf(cursors[each]!) ?? `at ${time}`]);
+    ) => [each, wordsOf(cursors.get(each)!) ?? `at ${time}`]);
+    const warnings = [warning, ...moveWarnings(state, request)]
+      .filter((each) => each !== undefined);
     return { cursors: Object.fromEntries(places), warnings };
+  }
+
+  forSinks(
+    request: ResetSourceForSinksRequest,
+    context: CallContext,
+  ): Promise<ResetSourceToTimeResponse> {
+    if (request.sinks.length === 0) {
+      throw invalidArgument("only", "must name at least one sink", []);
+    }
+    return rewind(this.#parts, request, context);
+  }
+
+  /** No other system has the unread records of a buffer, so its reset must skip none. */
+  #isKeptBuffer(sourceId: string): boolean {
+    const source = sourceId.endsWith(readerSuffix) &&
+      connectorOf(this.#replicated.state, sourceId);
+    return !!source && keepsSettled(source.plan);
   }
 
   #requireWayBack(sourceId: string): void {
@@ -121,7 +155,7 @@ export class SourceResets {
       if (!reason) continue;
       throw new ConveyorError(
         Code.FailedPrecondition,
-        `Cannot reset source "${sourceId}", which cannot go back: ${reason}`,
+        `Cannot reset source "${sourceId}", which cannot go back: ${reason}. A buffer with "keep" can send the records again that arrive after you have set it`,
       );
     }
   }
@@ -130,12 +164,12 @@ export class SourceResets {
   async #saveStarts(
     sourceId: string,
     partitions: readonly number[],
-    cursors: readonly string[],
+    cursors: ReadonlyMap<number, string>,
     signal: AbortSignal,
   ): Promise<void> {
     const { state } = this.#replicated;
     const starts = partitions.flatMap((each) =>
-      startCheckpoint(state, sourceId, each, cursors[each]) ?? []
+      startCheckpoint(state, sourceId, each, cursors.get(each)) ?? []
     );
     while (starts.length > 0) {
       const some = starts.splice(0, startSavesAtOnce);

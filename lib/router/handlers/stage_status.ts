@@ -51,11 +51,10 @@ export const idleStatus: StageStatus = {
 };
 
 /** Whether a stage has had no records and no problem. */
-function isIdle(
-  { processed, buffered, errors, deadLettered, dropped, trouble }: StageReport,
-): boolean {
+function isIdle(stage: StageReport): boolean {
+  const { processed, buffered, errors, deadLettered, dropped } = stage;
   return processed + buffered + errors + deadLettered + dropped === 0 &&
-    trouble === undefined;
+    stage.oldestMs === 0 && stage.trouble === undefined;
 }
 
 /** The stages that have had records or have a problem, by pipeline id. */

@@ -2,8 +2,10 @@
 import type { PushInit } from "../../../proto/messages/sidecar.ts";
 import { quote } from "../../base/errors.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import { seesRecords } from "../../net/access/roles.ts";
+import { troubleWithoutWords } from "../../net/access/service_words.ts";
 import { sentenceFor } from "../../net/access/shown_sentences.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
 import { textOf } from "./stage_status.ts";
 
 export type WaitingFlow = Pick<Flow, "entriesOf" | "report" | "troubledIds">;
@@ -14,7 +16,7 @@ const opening = "records wait at stage";
 export function waitingReason(
   flow: WaitingFlow,
   { sourceId, pipelineId }: PushInit,
-  reach?: Reach,
+  { reach, role }: Pick<CallContext, "reach" | "role"> = {},
 ): string {
   for (const id of flow.troubledIds) {
     if (pipelineId !== "" && pipelineId !== id) continue;
@@ -24,8 +26,10 @@ export function waitingReason(
       if (reach?.has(id, "storedPipeline") === false) {
         return `${opening}s of another pipeline that reads this source`;
       }
+      // The error can be about the record of another producer.
+      const whole = textOf(stage.trouble);
       const text = sentenceFor(
-        textOf(stage.trouble),
+        seesRecords(role) ? whole : troubleWithoutWords(whole),
         stage.trouble.related,
         reach,
       );

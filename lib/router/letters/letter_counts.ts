@@ -1,7 +1,7 @@
 /**
  * Keeps the number of each router's dead letters in the replicated state. If a router leaves with dead
- * letters, or starts without its store or with an older copy, their loss becomes a gap of their pipelines.
- * If it joins again with the whole store, it withdraws that gap.
+ * letters, or starts without its store or with an older copy, `LostStores` notes that. If it joins again
+ * with the whole store, it withdraws the gap of that loss.
  */
 import { messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
@@ -12,7 +12,6 @@ import { foundingId } from "../../metadata/consensus/lineage.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
-import { letterStageId } from "../../records/pipeline/letter_stage.ts";
 import type { ReplicatedGaps } from "../../hosting/stages/replicated_gaps.ts";
 import {
   countedPipelinesMax,
@@ -24,12 +23,13 @@ import {
 import type { WrittenFiles } from "../../hosting/placement/written_files.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import {
-  lettersText,
   type Report,
   reportCommand,
   reporters,
   reportOf,
 } from "./letter_reports.ts";
+import { LostStores } from "./lost_stores.ts";
+import type { SparePlace } from "./spare_rules.ts";
 
 export interface LetterCountsParts {
   readonly identity: NodeIdentity;
@@ -43,6 +43,7 @@ export interface LetterCountsParts {
 }
 
 export class LetterCounts {
+  readonly lost: LostStores;
   readonly #parts: LetterCountsParts;
   readonly #closing = new AbortController();
   readonly #reports = new KeyedMutex();
@@ -55,9 +56,13 @@ export class LetterCounts {
   #isCompared = false;
   /** True from the first report of this node id, until the gaps of its former ids are withdrawn. */
   #mayHaveReturned = false;
+  #spares: SparePlace | undefined;
+  /** True until a write of the spares' place is known to be committed. */
+  #isSparesUnsaved = false;
 
   constructor(parts: LetterCountsParts) {
     this.#parts = parts;
+    this.lost = new LostStores(parts);
   }
 
   /** The state must be up to date. */
@@ -87,16 +92,62 @@ export class LetterCounts {
     });
   }
 
-  /** Stores the gaps for the dead letters and files that removed routers have taken with them. */
+  /** Where the spares of this router's dead letters are, or will be with the next report. */
+  get spares(): SparePlace | undefined {
+    return this.#spares;
+  }
+
+  /** For a change that may wait for the next report. */
+  noteSpares(place: SparePlace): void {
+    this.#spares = place;
+  }
+
+  /** Resolves when the cluster knows it. */
+  reportSpares(place: SparePlace | undefined): Promise<void> {
+    const isNews = place ?? this.#spares ?? this.#ownReport?.spares;
+    this.#spares = place;
+    this.#isSparesUnsaved ||= isNews !== undefined;
+    if (!this.#isSparesUnsaved) return Promise.resolve();
+    return this.#reports.run([""], async () => {
+      await this.#report(true);
+      this.#isSparesUnsaved = false;
+    });
+  }
+
+  /**
+   * Notes the loss of the store of this node's last report, if this is another store or an older copy. Otherwise
+   * it resolves with the place of the spares in that report.
+   */
+  async compare(): Promise<SparePlace | undefined> {
+    const { identity: { nodeId }, letters } = this.#parts;
+    const before = this.#ownReport;
+    const isOlder = !this.#isCompared && before?.stamp &&
+      letters.firstStamp <= before.stamp;
+    const how = before && before.storeId !== letters.storeId
+      ? "has lost the file with"
+      : isOlder && "has only an older copy of the file with";
+    if (how) await this.lost.note(nodeId, before!, how);
+    if (!this.#isCompared) this.#mayHaveReturned = !before;
+    this.#isCompared = true;
+    return how ? undefined : before?.spares;
+  }
+
+  /** Notes the dead letters and files that removed routers have taken with them. */
   async reportRemoved(): Promise<void> {
+    await this.reportRemovedLetters();
+    await this.#parts.written.reportRemoved(this.#parts.gaps);
+  }
+
+  async reportRemovedLetters(): Promise<void> {
     const { state, metadata } = this.#parts.replicated;
     for (const id of reporters(state)) {
       const report = metadata.isRemoved(id) ? this.#reportOf(id) : undefined;
-      if (!report?.count) continue;
-      await this.#keepGaps(id, report, "was removed with");
-      await this.#save(id, { ...report, count: 0, pipelines: [] });
+      if (!report?.count && !report?.spares) continue;
+      await this.lost.note(id, report, "was removed with");
+      const { spares: _, ...rest } = report;
+      await this.#save(id, { ...rest, count: 0, pipelines: [] });
     }
-    await this.#parts.written.reportRemoved(this.#parts.gaps);
+    await this.lost.noteRemovedHolders();
   }
 
   /** Withdraws the gaps for the files that this router has brought back. No stage may run yet. */
@@ -148,22 +199,11 @@ export class LetterCounts {
       stamp,
       count,
       pipelines,
+      ...this.#spares && { spares: this.#spares },
     };
     const ids = new Set(pipelines.map(([id]) => id));
     this.#announced = this.#announced.intersection(ids);
-    if (before && before.storeId !== storeId) {
-      await this.#keepGaps(nodeId, before, "has lost the file with");
-    } else if (
-      !this.#isCompared && before?.stamp && letters.firstStamp <= before.stamp
-    ) {
-      await this.#keepGaps(
-        nodeId,
-        before,
-        "has only an older copy of the file with",
-      );
-    }
-    if (!this.#isCompared) this.#mayHaveReturned = !before;
-    this.#isCompared = true;
+    await this.compare();
     const isNew = before
       ? JSON.stringify(before) !== JSON.stringify(report)
       : count > 0;
@@ -174,27 +214,9 @@ export class LetterCounts {
     } else this.#reported = { report: before, changes };
   }
 
-  async #keepGaps(nodeId: number, report: Report, how: string): Promise<void> {
-    const { replicated: { state }, gaps } = this.#parts;
-    for (const [pipelineId, count] of report.pipelines) {
-      const what = `Router ${nodeId} ${how} ${lettersText(count)}`;
-      if (!state.pipelines.get(pipelineId)) {
-        log.error(`${what} of a deleted pipeline`, { pipeline: pipelineId });
-        continue;
-      }
-      const { partition, id } = gapOf(nodeId, report);
-      await gaps.keep({ pipelineId, stageId: letterStageId }, partition, {
-        id,
-        what,
-        wayOut: "Their records were acked, so send them again from the source",
-        onGap: "continue",
-      });
-    }
-  }
-
   /** Only the first start can tell, because later commits raise the stamp of an older copy too. */
   async #withdrawGaps(): Promise<void> {
-    const { replicated: { state, metadata }, letters, gaps } = this.#parts;
+    const { replicated: { state, metadata }, letters } = this.#parts;
     for (const nodeId of reporters(state)) {
       const report = this.#reportOf(nodeId);
       const isHere = report?.storeId === letters.storeId && report.stamp &&
@@ -202,16 +224,14 @@ export class LetterCounts {
       if (!isHere || !metadata.isRemoved(nodeId)) continue;
       // The leader has yet to store the gaps.
       if (report.count > 0) return;
-      const { partition, id } = gapOf(nodeId, report);
-      for (const [pipelineId] of letters.usage.counts()) {
-        await gaps.withdraw(
-          { pipelineId, stageId: letterStageId },
-          partition,
-          id,
-        );
-      }
+      const ids = letters.usage.counts().map(([id]) => id);
+      await this.lost.withdrawGaps(nodeId, report, ids);
     }
     this.#mayHaveReturned = false;
+  }
+
+  get #ownReport(): Report | undefined {
+    return this.#reportOf(this.#parts.identity.nodeId);
   }
 
   #reportOf(nodeId: number): Report | undefined {
@@ -225,16 +245,10 @@ export class LetterCounts {
       reportCommand(nodeId, report),
       AbortSignal.any([
         this.#closing.signal,
-        AbortSignal.timeout(letterCountTimeoutMs),
+        AbortSignal.timeout(
+          this.#parts.replicated.timeoutMs(letterCountTimeoutMs),
+        ),
       ]),
     );
   }
-}
-
-/** A partition of gaps has one writer, so each router takes its own. */
-function gapOf(
-  nodeId: number,
-  { storeId, stamp = "" }: Report,
-): { partition: number; id: string } {
-  return { partition: nodeId % 2 ** 31, id: `${nodeId} ${storeId}${stamp}` };
 }

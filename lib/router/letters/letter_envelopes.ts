@@ -17,8 +17,14 @@ import {
 } from "../../records/dead_letters/sink_letters.ts";
 import type { FailedRecord } from "../../records/flow/ports.ts";
 import { letterStageId } from "../../records/pipeline/letter_stage.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
+import type { HasPipelines } from "../handlers/shown_calls.ts";
 
-export function letterEnvelopes(nodeId: number, clock: Clock): Envelope {
+export function letterEnvelopes(
+  nodeId: number,
+  clock: Clock,
+  state: HasPipelines,
+): Envelope {
   const ids = new LetterIds(nodeId, undefined), encoder = new TextEncoder();
   /** A write that is repeated has the same idempotency keys. */
   const made: WeakMap<FailedRecord, Record> = new WeakMap();
@@ -26,7 +32,9 @@ export function letterEnvelopes(nodeId: number, clock: Clock): Envelope {
   const make = (letter: FailedRecord): Record => {
     const id = letter.keptAs ?? ids.next(clock.nowMs());
     const head = headOf(letter, id, 0);
-    const whole = wholeLetter({ ...letter, ...head, nodeId });
+    const { sourceRecord: _, ...masked } = letter;
+    const shown = includesSource(state, letter.pipelineId) ? letter : masked;
+    const whole = wholeLetter({ ...shown, ...head, nodeId });
     return {
       id: {
         sourceId: hostedName(letter.pipelineId, letterStageId),
@@ -45,4 +53,11 @@ export function letterEnvelopes(nodeId: number, clock: Clock): Envelope {
     if (!made.has(letter)) made.set(letter, make(letter));
     return made.get(letter)!;
   };
+}
+
+/** The source's record is from before any mask, so a connector gets it only if its pipeline asks for that. */
+function includesSource({ pipelines }: HasPipelines, id: string): boolean {
+  const pipeline = pipelines.get(id);
+  const policy = pipeline && storedPlan(pipeline).config.deadLetter;
+  return policy?.includeSourceRecord === true;
 }

@@ -6,6 +6,7 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { foundingId } from "../../metadata/consensus/lineage.ts";
 import type { State } from "../../metadata/state/state.ts";
+import type { SparePlace } from "./spare_rules.ts";
 
 export interface Report {
   /** A backup can bring the reports of another cluster. */
@@ -16,6 +17,8 @@ export interface Report {
   readonly count: number;
   /** The pipelines with the most dead letters. */
   readonly pipelines: readonly (readonly [id: string, count: number])[];
+  /** Absent without spares. A release that makes none leaves it out of its first report, so no stale spare is adopted. */
+  readonly spares?: SparePlace;
 }
 
 const checkpointId = "conveyor/letters";

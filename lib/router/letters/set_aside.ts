@@ -17,7 +17,10 @@ import {
 } from "../../base/errors.ts";
 import { shellWord } from "../../base/option_words.ts";
 import { requiredString } from "../../base/options.ts";
-import type { RouterPlace } from "../../metadata/consensus/other_routers.ts";
+import {
+  type RouterPlace,
+  sidecarCallee,
+} from "../../metadata/consensus/other_routers.ts";
 import { runningPlaces } from "../../metadata/state/sidecar_reach.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import type { Dial } from "../../net/rpc/dial.ts";
@@ -116,11 +119,13 @@ async function askAll(
   };
   const pods = runningPlaces(state, stored.pipelineId)
     .flatMap(({ sidecarId }) => state.sidecars.get(sidecarId) ?? []);
+  const callees = [...new Set(pods)]
+    .map((pod) => ({ ...pod, ...sidecarCallee(parts, pod) }));
   const [own, routers, sidecars] = await abortable(
     Promise.all([
       setAsideHere(flow, stored).catch(asConveyorError),
       askRouters(parts, question, signal, { includeExpired: true }),
-      askSidecars([...new Set(pods)], question),
+      askSidecars(callees, question),
     ]),
     signal,
   );

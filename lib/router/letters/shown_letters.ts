@@ -44,8 +44,9 @@ export function shownLetters(state: NamedState, own: OwnLetters): OwnLetters {
       }
     },
     async *search(request, context) {
-      for await (const { groups } of own.search(stored(request), context)) {
-        yield { groups: groups.map((each) => shownPlace(state, each)) };
+      for await (const found of own.search(stored(request), context)) {
+        const groups = found.groups.map((each) => shownPlace(state, each));
+        yield { ...found, groups };
       }
     },
     replay: (request, context) => own.replay(stored(request), context),

@@ -13,7 +13,6 @@ import { commandLevel } from "../../metadata/state/command_levels.ts";
 import { holdDirectory } from "../../metadata/store/held_directory.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storedIdentity } from "../../metadata/store/stored_identity.ts";
-import { HttpServer } from "../../monitor/http_server.ts";
 import { guardedServer } from "../../net/access/guarded_server.ts";
 import { putAside } from "../recovery/aside.ts";
 import { waitingWordMs } from "../limits.ts";
@@ -113,7 +112,7 @@ export async function openWaitingPorts(
     const unready = () => `the router waits for its cluster: ${arrival.reason}`;
     const content = { metrics: [], unready };
     const sockets = await socketsOf(options, "httpAddr");
-    open.use(await HttpServer.listen(httpAddr, content, "httpAddr", sockets));
+    open.use(await guard.listenHttp(httpAddr, content, sockets));
   }
   return open.move();
 }

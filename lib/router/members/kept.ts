@@ -1,5 +1,5 @@
 /**
- * Says what only one router has: dead letters, and the local files of stages. The answer comes from the
+ * Says what only one router has: dead letters without a spare, and the local files of stages. The answer comes from the
  * replicated state, so every router can give it, also when that router is away.
  */
 import type { StageName } from "../../connector/contract.ts";
@@ -9,11 +9,8 @@ import type { NodeIdentity } from "../../metadata/store/store.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import { keepsFiles, placingOf } from "../../plan/placement.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import {
-  lettersText,
-  reportOf,
-  reportsPrefix,
-} from "../letters/letter_reports.ts";
+import { lettersText, reportsPrefix } from "../letters/letter_reports.ts";
+import { lettersOnlyAt, orphansPrefix } from "../letters/orphan_lots.ts";
 import { keptNamesMax } from "../limits.ts";
 import {
   notesPrefix,
@@ -21,7 +18,11 @@ import {
 } from "../../hosting/placement/written_files.ts";
 
 /** Of the checkpoints that say what the routers have. A restore changes no router's disk, so it keeps them. */
-export const keptPrefixes: string[] = [reportsPrefix, notesPrefix];
+export const keptPrefixes: string[] = [
+  reportsPrefix,
+  orphansPrefix,
+  notesPrefix,
+];
 
 /** The router that is asked. A `StartedNode` is one. */
 export interface KeptView {
@@ -34,13 +35,14 @@ export function keptBy(
   { replicated, store: { identity } }: KeptView,
   nodeId: number,
 ): string | undefined {
-  const report = reportOf(replicated.state, identity.clusterId, nodeId);
-  const written = writtenFiles(replicated.state, identity.clusterId)
+  const { state } = replicated, { clusterId } = identity;
+  const reports = lettersOnlyAt(replicated, clusterId, nodeId);
+  const written = writtenFiles(state, clusterId)
     .filter((each) => each.nodeId === nodeId);
   const kept = [
-    ...report?.pipelines.map(([id, count]) =>
+    ...reports.flatMap((report) => report.pipelines).map(([id, count]) =>
       `${lettersText(count)} of ${id}`
-    ) ?? [],
+    ),
     ...new Set(
       [...placedOn(replicated, nodeId), ...written].map((
         { pipelineId, stageId },

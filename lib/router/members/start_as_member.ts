@@ -11,8 +11,10 @@ import { giveUpHistory } from "../recovery/aside.ts";
 import { type Membership, membershipOf } from "../membership.ts";
 import { ownAddressOf, type ResolvedRouterOptions } from "../router_options.ts";
 import type { StartedNode } from "../start_node.ts";
+import { reportOf } from "../letters/letter_reports.ts";
 import { findCluster, isShutOut, seatOf } from "./find_cluster.ts";
 import { keptBy } from "./kept.ts";
+import { requireRoomForMember } from "./local_buffers.ts";
 import { Presence, type PresenceParts } from "./presence.ts";
 
 type Fail = (reason: Error) => void;
@@ -91,11 +93,16 @@ export function withPresence(
     removeAfterMs: options.removeAfterMs,
     seatOf: (signal) => seatOf(options, signal),
     keptBy: (nodeId) => keptBy(node, nodeId),
+    requireRoom: () => requireRoomForMember(node.replicated),
     isNew: () => state.nodes.generation === 0,
   });
+  // Until the removal of a router, no other one lists its dead letters.
+  const hasLetters = (id: number) =>
+    !!reportOf(state, node.store.identity.clusterId, id)?.count;
   const hasLeft = (id: number) =>
     id !== node.nodeId && !otherRouters(node).has(id) &&
-    !metadata.status().voters.includes(id) && keptBy(node, id) === undefined;
+    !metadata.status().voters.includes(id) && !hasLetters(id) &&
+    keptBy(node, id) === undefined;
   return { ...node, presence, hasLeft };
 }
 

@@ -37,6 +37,8 @@ export interface StewardParts {
   readonly letters: () => LeavingPort;
   /** What a router has that no other router has. */
   readonly keptBy: (nodeId: number) => string | undefined;
+  /** Throws if the cluster can take no further member. */
+  readonly requireRoom?: () => void;
 }
 
 export class Steward {
@@ -141,6 +143,7 @@ export class Steward {
     signal: AbortSignal,
   ): Promise<number> {
     const { metadata, letters, seat } = this.#parts;
+    this.#parts.requireRoom?.();
     const earlier = this.#takenIn.get(address);
     for (const { id } of this.#present.filter((m) => m.address === address)) {
       if (earlier?.run === run && earlier.nodeId === id) return id;

@@ -3,17 +3,19 @@
  * It wraps only the handlers of owner_methods.ts, so pushes take the same path as without it.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { JoinRequest } from "../../../proto/messages/cluster.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import { ownerKey } from "../../base/metadata_keys.ts";
 import { defaultGrantIn } from "../../hosting/stages/default_grants.ts";
 import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
-import {
-  isRouterProof,
-  type RouterPlace,
-} from "../../metadata/consensus/other_routers.ts";
+import type { PeerRuns } from "../../metadata/consensus/peer_runs.ts";
 import { bearerOf } from "../../net/access/access.ts";
-import { ownerNeeds } from "../../net/access/owner_methods.ts";
+import { digestOf } from "../../net/access/owner_file.ts";
+import { type OwnerNeed, ownerNeeds } from "../../net/access/owner_methods.ts";
+import { isRouterSecret } from "../../net/access/router_secret.ts";
+import { answerWithoutWords } from "../../net/access/service_words.ts";
 import type {
   CallContext,
   Handlers,
@@ -25,7 +27,8 @@ import type { OwnerToken } from "./owner_token.ts";
 
 export interface OwnerGateParts {
   readonly token: OwnerToken;
-  readonly place: RouterPlace;
+  readonly members: Pick<PeerRuns, "hasSecretDigest">;
+  readonly founders: readonly string[];
   readonly host: ConnectorHost;
 }
 
@@ -52,16 +55,16 @@ export class OwnerGate implements ServiceHost {
     handlers: Handlers<M>,
   ): this {
     const gated: Record<string, AnyHandler> = {};
-    for (const [name, { path }] of Object.entries<Method>(service.methods)) {
+    for (const [name, method] of Object.entries<Method>(service.methods)) {
       const handler = (handlers as Record<string, AnyHandler>)[name];
-      if (handler) gated[name] = this.#gated(path, handler.bind(handlers));
+      if (handler) gated[name] = this.#gated(method, handler.bind(handlers));
     }
     this.#server.add(service, gated as Handlers<M>);
     return this;
   }
 
-  #gated(path: string, handler: AnyHandler): AnyHandler {
-    const need = ownerNeeds.get(path);
+  #gated(method: Method, handler: AnyHandler): AnyHandler {
+    const need = ownerNeeds.get(method.path);
     if (need === undefined) return handler;
     if (need === "for default grants") {
       return async (request, call) => {
@@ -74,22 +77,46 @@ export class OwnerGate implements ServiceHost {
     if (need === "for secrets") {
       return async (request, call) => {
         const answer = await handler(request, call) as WithPipelines;
-        return this.#isOwner(call) ? answer : this.#hidden(answer, call);
+        return this.#isOwner(call) || this.#isMember(call)
+          ? answer
+          : this.#hidden(method, answer, call);
+      };
+    }
+    if (need === "for errors") {
+      return async (request, call) => {
+        const answer = await handler(request, call);
+        return this.#isOwnerOrMember(need, call)
+          ? answer
+          : answerWithoutWords(method.path, wholeOf(method, answer));
       };
     }
     return (request, call) => {
-      const isRouter = this.#hasOtherRouters && (need === "while alone" ||
-        isRouterProof(this.#parts.place, bearerOf(call.metadata)));
-      if (isRouter || this.#isOwner(call)) return handler(request, call);
-      throw this.#parts.token.refusal("make this call");
+      const isFounder = need === "for further routers" &&
+        this.#parts.founders.includes((request as JoinRequest).address);
+      if (!isFounder) this.#requireOwnerOrMember(need, call);
+      return handler(request, call);
     };
   }
 
-  get #hasOtherRouters(): boolean {
-    const { nodeId, replicated: { metadata } } = this.#parts.place;
-    return metadata.members.some(({ id, removed }) =>
-      !removed && id !== nodeId
+  #requireOwnerOrMember(need: OwnerNeed, call: CallContext): void {
+    if (this.#isOwnerOrMember(need, call)) return;
+    if (!isRouterSecret(bearerOf(call.metadata))) {
+      throw this.#parts.token.refusal("make this call");
+    }
+    throw new ConveyorError(
+      Code.Unavailable,
+      "The calling router has not answered this router at its Raft address yet",
     );
+  }
+
+  #isOwnerOrMember(need: OwnerNeed, call: CallContext): boolean {
+    if (this.#isOwner(call) || this.#isMember(call)) return true;
+    // A member of the last release has no secret, and a member that changes over to tokens sends its token.
+    return need !== "always" && this.#parts.members.hasSecretDigest(undefined);
+  }
+
+  #isMember({ metadata }: CallContext): boolean {
+    return this.#parts.members.hasSecretDigest(digestOf(bearerOf(metadata)));
   }
 
   #isOwner({ metadata }: CallContext): boolean {
@@ -97,15 +124,22 @@ export class OwnerGate implements ServiceHost {
   }
 
   /** A caller that sends the header `ownerKey` would rather fetch the token. */
-  #hidden(answer: WithPipelines, { metadata }: CallContext): WithPipelines {
-    const { config, pipelines } = answer;
+  #hidden(
+    method: Method,
+    answer: WithPipelines,
+    { metadata }: CallContext,
+  ): unknown {
+    const whole: WithPipelines = wholeOf(method, answer);
+    const { config, pipelines } = whole;
     const hidden = {
-      ...answer,
+      ...answerWithoutWords(method.path, whole),
       ...config && { config: withoutSecrets(config) },
       ...pipelines && { pipelines: pipelines.map(withoutSecrets) },
     };
-    if (!metadata[ownerKey] || isDeepStrictEqual(hidden, answer)) return hidden;
-    throw this.#parts.token.refusal("read the secrets of a pipeline");
+    if (!metadata[ownerKey] || isDeepStrictEqual(hidden, whole)) return hidden;
+    throw this.#parts.token.refusal(
+      "read the secrets and errors of a pipeline",
+    );
   }
 
   async #refuseDefaultGrants(
@@ -118,6 +152,11 @@ export class OwnerGate implements ServiceHost {
       if (action) throw token.refusal(action);
     }
   }
+}
+
+/** A handler may leave out the fields that are empty. */
+function wholeOf({ response }: Method, answer: unknown): object {
+  return response.decode(response.encode(answer as never)) as object;
 }
 
 /** The handler refuses an invalid pipeline in its own way. */

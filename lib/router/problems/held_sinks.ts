@@ -71,7 +71,7 @@ function isHealthyEnd({ settings, trouble }: StageRun): boolean {
   return targetsOf(settings.routes).length === 0 && trouble === undefined;
 }
 
-function reachedFrom(
+export function reachedFrom(
   stages: readonly StageRun[],
   first: StageRun,
 ): ReadonlySet<StageRun> {

@@ -10,9 +10,11 @@ import { Growth } from "../../monitor/problems/growth.ts";
 import { explained } from "../../monitor/problems/usual_causes.ts";
 import type { ProcessMetrics } from "../../monitor/process_metrics.ts";
 import type { Guard } from "../../net/access/guard.ts";
+import { latestPortRefusal } from "../../net/rpc/port_bounds.ts";
 import { expiresSoon } from "../../net/tls/expiry.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import type { PullTroubles } from "../flow_activity.ts";
+import { heldSources } from "./held_sources.ts";
 import { roomFindings } from "./room_finder.ts";
 import { stageFinder } from "./stage_finder.ts";
 
@@ -23,17 +25,29 @@ export interface ProcessParts {
     "usedRuns" | "counters" | "entriesOfSource" | "crowding"
   >;
   readonly pulls: Pick<PullTroubles, "troubles">;
-  readonly guard: Pick<Guard, "expiries" | "callsWithoutRole">;
+  readonly guard: Pick<
+    Guard,
+    "expiries" | "callsWithoutRole" | "tokensFault" | "tokensUnread"
+  >;
   readonly process: Pick<ProcessMetrics, "usualLagMs">;
+  /** The id that operators use for a pipeline. A sidecar knows only the stored one. */
+  readonly shownId?: (pipelineId: string) => string;
 }
 
 export function processFinders(parts: ProcessParts): Finder[] {
   return [
     stageFinder(parts.flow, parts.clock),
     () => failingSources(parts),
+    () =>
+      heldSources(
+        parts.flow.crowding.sharedWaits,
+        parts.shownId ?? ((id) => id),
+      ),
     () => roomFindings(parts.flow.crowding),
+    () => refusedClients(parts),
     refusalFinder(parts),
     () => certificates(parts),
+    () => invalidTokens(parts),
     () => overload(parts),
   ];
 }
@@ -79,6 +93,13 @@ function refusalFinder({ clock, flow, guard }: ProcessParts): Finder {
   };
 }
 
+function* refusedClients({ clock }: ProcessParts): Iterable<Finding> {
+  const refusal = latestPortRefusal();
+  if (!refusal || clock.monotonicMs() - refusal.atMs > eventLastsMs) return;
+  const text = "The gRPC port has refused clients";
+  yield { kind: "clients_refused", text, detail: refusal.reason };
+}
+
 function* certificates({ guard, clock }: ProcessParts): Iterable<Finding> {
   for (const { use, atMs } of guard.expiries) {
     if (!expiresSoon(atMs, clock.nowMs())) continue;
@@ -86,6 +107,25 @@ function* certificates({ guard, clock }: ProcessParts): Iterable<Finding> {
     const text = `The ${use} certificate is not valid after ${end}`;
     yield { kind: "certificate", subject: use, text };
   }
+}
+
+function* invalidTokens({ guard }: ProcessParts): Iterable<Finding> {
+  if (guard.tokensUnread !== undefined) {
+    yield {
+      kind: "tokens_invalid",
+      subject: "file",
+      text: "The tokens file cannot be read, so its old tokens stay in use",
+      detail: guard.tokensUnread,
+      nextStep:
+        "Restore the file, and let the process read it. No restart is needed",
+    };
+  }
+  if (guard.tokensFault === undefined) return;
+  yield {
+    kind: "tokens_invalid",
+    text: "The tokens file has an invalid line, which gives no role",
+    detail: guard.tokensFault,
+  };
 }
 
 function* overload({ process }: ProcessParts): Iterable<Finding> {

@@ -16,9 +16,12 @@ import { exclusionsOf } from "../../metadata/state/exclusions.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { listed } from "../../mirror/name_list.ts";
-import { oldLagMs } from "../../monitor/limits.ts";
+import { fillsOf } from "../../hosting/stages/buffer_fills.ts";
+import { bufferFillingShare, oldLagMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
+import { letterFillWarningShare } from "../../records/limits.ts";
+import { letterLimitOf } from "../letter_bounds.ts";
 import type { FilesState } from "../router_parts.ts";
 import type { StartedNode } from "../start_node.ts";
 
@@ -38,6 +41,7 @@ export function routerFinders(parts: RouterFinderParts): Finder[] {
     () => heldTables(state),
     () => unplacedStages(state),
     () => lateSources(parts),
+    () => fillingBuffers(parts),
     () => storedLetters(parts),
     () => refusedFiles(parts),
   ];
@@ -177,6 +181,22 @@ function* lateSources({ lags, node }: RouterFinderParts): Iterable<Finding> {
   }
 }
 
+function* fillingBuffers({ lags }: RouterFinderParts): Iterable<Finding> {
+  const filling = lags.latestWith(({ buffer }) =>
+    !!buffer &&
+    buffer.waitingBytes > Number(buffer.capacityBytes) * bufferFillingShare
+  );
+  for (const [pipeline, fill] of fillsOf(filling)) {
+    yield {
+      kind: "buffer_filling",
+      pipeline,
+      text: `The buffer is over ${100 * bufferFillingShare}% full`,
+      detail:
+        `${fill.waitingBytes} of ${fill.capacityBytes} bytes are not settled`,
+    };
+  }
+}
+
 /** Undefined if the source reads already. */
 function stepToRead(
   isEnabled: boolean | undefined,
@@ -197,6 +217,14 @@ function* storedLetters(
       const text = "Records have become dead letters";
       const detail = `${count} on router ${node.nodeId}`;
       yield { kind: "dead_letters", pipeline, stage, text, detail };
+    }
+    const stored = own.reduce((sum, { count }) => sum + count, 0);
+    const most = letterLimitOf(node.replicated.state, pipeline);
+    if (stored >= most * letterFillWarningShare) {
+      const text =
+        "Dead letters have reached half of their limit, at which the stages wait";
+      const detail = `${stored} of ${most} on router ${node.nodeId}`;
+      yield { kind: "dead_letters_half_full", pipeline, text, detail };
     }
     const firstMs = expiry.expiring.get(pipeline)?.firstMs;
     if (firstMs === undefined) continue;

@@ -19,6 +19,7 @@ const healthKinds: readonly ProblemKind[] = [
   "router_unreachable",
   "disk_slow",
   "room_short",
+  "clients_refused",
   "no_news",
   "certificate",
   "overloaded",

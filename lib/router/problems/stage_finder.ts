@@ -214,7 +214,7 @@ function hasOldRecord({ oldestMs, settings }: StageRun): boolean {
   return oldestMs > oldRecordMs + settings.batch.lingerMs;
 }
 
-function hangs(facts: StageFacts): boolean {
+export function hangs(facts: StageFacts): boolean {
   const dueMs = facts.waitMs - facts.settings.batch.lingerMs;
   const silentMs = Math.min(facts.silentMs, dueMs);
   return silentMs >= hangingMs && !facts.isTroubled && !isHeldBack(facts) &&

@@ -7,6 +7,7 @@ import { ProblemHistory } from "../../monitor/problems/history.ts";
 import { ProblemList } from "../../monitor/problems/problem_list.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
 import type { ResolvedRouterOptions } from "../router_options.ts";
+import { pausedPushFinder } from "./paused_pushes.ts";
 import { processFinders, type ProcessParts } from "./process_finders.ts";
 import { type RouterFinderParts, routerFinders } from "./router_finders.ts";
 import { stageFinder } from "./stage_finder.ts";
@@ -29,9 +30,12 @@ export async function startProblems(
     return list;
   }
   const path = `${dataDir}/problems.json`;
+  const { state } = parts.node.replicated;
+  const idsOf = (id: string) => shownIds(state.pipelines, id);
+  const shownId = (id: string) => idsOf(id).pipelineId;
   const list = new ProblemList({
     ...own,
-    idsOf: (id) => shownIds(parts.node.replicated.state.pipelines, id),
+    idsOf,
     history: await ProblemHistory.open(clock, {
       read: () => readFile(path),
       write: (text) => replaceInBackground(path, text),
@@ -40,8 +44,9 @@ export async function startProblems(
   list.add(
     ...routerFinders({ ...parts, files }),
     ...standstillFinders(parts),
+    pausedPushFinder(state, parts.flow.counters.untaken, clock),
     // A stage knows more about its dead letters than their store.
-    ...processFinders({ ...parts, clock, guard }),
+    ...processFinders({ ...parts, clock, guard, shownId }),
   );
   return list;
 }

@@ -57,11 +57,18 @@ async function warningsOf(
   return [ofDeletes];
 }
 
-/** Describes the result, and returns the digest that the positions in this result have. */
+export interface QuerySource {
+  /** The digest that the positions in this result have. */
+  readonly source: string;
+  /** The names of the columns. */
+  readonly names: readonly string[];
+}
+
+/** Describes the result. A session does that once. */
 export async function sourceOf(
   session: QuerySession,
   { query, cursor, key = [] }: QueryOptions,
-): Promise<string> {
+): Promise<QuerySource> {
   const { origin, names } = await session.describe();
   requireDistinct(names);
   const used = Object.entries({ cursor: cursor ? [cursor] : [], key });
@@ -75,7 +82,7 @@ export async function sourceOf(
       }`,
     );
   }
-  return digest([origin, query.trim(), cursor ?? ""]);
+  return { source: digest([origin, query.trim(), cursor ?? ""]), names };
 }
 
 /** The key gives rows with one cursor value the same order in each pass. */

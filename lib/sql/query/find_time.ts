@@ -18,7 +18,7 @@ export async function findTime(
 ): Promise<TimeAnswer> {
   const session = dialect.open();
   try {
-    const source = await sourceOf(session, options);
+    const { source } = await sourceOf(session, options);
     if (!await session.hasTimes()) {
       throw new ConveyorError(
         Code.FailedPrecondition,

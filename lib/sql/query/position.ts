@@ -15,6 +15,8 @@ export interface Position {
   /** Without a cursor column: the random name of an unfinished pass, or the time at which the pass ended. */
   readonly pass?: string | undefined;
   readonly endedMs?: number | undefined;
+  /** A digest of the names of the columns for which the source has last gone back to the first row. */
+  readonly refilled?: string | undefined;
 }
 
 /** A floor that holds only after some transactions have ended. */
@@ -28,10 +30,10 @@ export function firstPosition(source: string): Position {
 }
 
 /** `queryWords` reads the first member of the JSON. */
-export function cursorOf(
-  { source, sent, floor, endedMs, pass, nextFloor, spans }: Position,
-): string {
-  const rest = { floor, endedMs, pass, nextFloor, spans: spansText(spans) };
+export function cursorOf(position: Position): string {
+  const { source, sent, floor, endedMs, pass, nextFloor, refilled } = position;
+  const spans = spansText(position.spans);
+  const rest = { floor, endedMs, pass, nextFloor, spans, refilled };
   return `query:${source}:${sent}:${JSON.stringify(rest)}`;
 }
 

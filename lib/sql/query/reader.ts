@@ -5,8 +5,6 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Log, warningOnce } from "../../base/log.ts";
-import { endOmission } from "../../base/omission.ts";
-import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { type DataType, isSameType } from "../../table/data_type.ts";
 import type {
   Reader,
@@ -37,6 +35,7 @@ import {
   queryResultSpansMax,
   querySpansMax,
 } from "./limits.ts";
+import { NewColumns } from "./new_columns.ts";
 import { type QueryOptions, querySchedule } from "./options.ts";
 import { Pass } from "./pass.ts";
 import {
@@ -51,28 +50,25 @@ import { checkNamedColumns, TypedResult } from "./typed_result.ts";
 
 type Events = AsyncGenerator<ReadEvent, Position>;
 
-/** In the memory of the stage: the names of the result's columns, as JSON. */
-const columnsName = "columns";
-
 export class QueryReader implements Reader {
   readonly lag?: LagMeter;
   readonly #dialect: Dialect;
   readonly #options: QueryOptions;
   readonly #stage: StageContext;
+  readonly #newColumns: NewColumns;
   readonly #warnOfWriter: Log["warn"];
   readonly #warnOfNull: Log["warn"];
   /** The latest pass over a whole result that this reader has started. */
   #ownPass: string | undefined;
   /** Set if a run of `once` has sent a mix of two results. No further read can mend that. */
   #mixed: ConveyorError | undefined;
-  /** The text under `columnsName`. */
-  #columns: string | undefined;
   #result: TypedResult | undefined;
 
   constructor(dialect: Dialect, options: QueryOptions, stage: StageContext) {
     this.#dialect = dialect;
     this.#options = options;
     this.#stage = stage;
+    this.#newColumns = new NewColumns(options, stage);
     this.#warnOfWriter = warningOnce(stage.log);
     this.#warnOfNull = warningOnce(stage.log);
     if (options.cursor === undefined) return;
@@ -117,7 +113,7 @@ export class QueryReader implements Reader {
       subject: async () => {
         using _ = await this.#dialect.turn?.(start.signal);
         await using session = this.#open(start.signal);
-        return await sourceOf(session, this.#options);
+        return (await sourceOf(session, this.#options)).source;
       },
     };
   }
@@ -131,7 +127,8 @@ export class QueryReader implements Reader {
     const { signal, until, isReread } = start;
     using _ = await this.#dialect.turn?.(signal);
     await using session = this.#open(signal);
-    const from = await this.#positionIn(session, stored);
+    const { source, names } = await sourceOf(session, this.#options);
+    const from = positionFor(source, stored);
     if (stored && from !== stored) {
       this.#stage.log.info(
         "Query, cursor column or database has changed: the source starts at the first row",
@@ -139,7 +136,10 @@ export class QueryReader implements Reader {
     }
     if (from.endedMs !== undefined && !repeats) return from;
     const rows = this.#options.cursor
-      ? this.#newRows(session, from)
+      ? this.#newRows(
+        session,
+        await this.#newColumns.follow(session, names, from, start.cursor),
+      )
       : this.#allRows(session, from, until !== undefined && !isReread);
     const end = yield* whileHeld(
       rows,
@@ -266,7 +266,6 @@ export class QueryReader implements Reader {
       ),
       spansMax: pass ? queryResultSpansMax : querySpansMax,
       announce: async (type) => {
-        if (!pass) await this.#noteColumns(type, start);
         const result = this.#resultOf(type);
         await stage.types?.announce(result.type);
       },
@@ -284,42 +283,13 @@ export class QueryReader implements Reader {
     return this.#result = new TypedResult(result, options, this.#stage);
   }
 
-  /**
-   * `select *` can get a column, which the rows before the cursor have left without. That opens no problem, because
-   * the column is usually empty in those rows, and only a scan of the table could tell.
-   */
-  async #noteColumns(type: DataType, { floor }: Position): Promise<void> {
-    const { memory, log, run, pipelineId, stageId } = this.#stage;
-    const names = "fields" in type ? type.fields.map(([name]) => name) : [];
-    const text = JSON.stringify(names);
-    // The cluster can have a stored omission of this kind.
-    if (floor === undefined) endOmission(log, "new_query_columns");
-    this.#columns ??= await memory?.load(columnsName);
-    if (text === this.#columns) return;
-    const known: string[] = JSON.parse(this.#columns ?? text);
-    const added = names.filter((name) => !known.includes(name));
-    if (added.length > 0 && floor !== undefined) {
-      const step = run
-        ? "run the pipeline once without --data-dir"
-        : `conveyor offsets reset ${
-          hostedName(pipelineId, stageId)
-        } --to earliest --yes`;
-      log.warn(
-        `Query has new columns, which the rows before its cursor lack at the target. To send all rows again: ${step}`,
-        { columns: added.join(", ") },
-      );
-    }
-    await memory?.save(columnsName, text);
-    this.#columns = text;
-  }
-
   async #distance(
     cursor: string | undefined,
     signal: AbortSignal,
   ): Promise<Distance> {
     await using session = this.#open(signal);
-    const { floor, spans, sent } = await this.#positionIn(
-      session,
+    const { floor, spans, sent } = positionFor(
+      (await sourceOf(session, this.#options)).source,
       positionIn(cursor),
     );
     const column = session.column(this.#options.cursor!);
@@ -331,14 +301,6 @@ export class QueryReader implements Reader {
     }
     const amount = Math.max(0, count - rowsIn(spans));
     return { amount, end: sent + amount };
-  }
-
-  async #positionIn(
-    session: QuerySession,
-    stored: Position | undefined,
-  ): Promise<Position> {
-    const source = await sourceOf(session, this.#options);
-    return stored?.source === source ? stored : firstPosition(source);
   }
 
   /** The session closes as soon as `signal` aborts, also while the reader waits under backpressure. */
@@ -354,6 +316,10 @@ export class QueryReader implements Reader {
       },
     });
   }
+}
+
+function positionFor(source: string, stored: Position | undefined): Position {
+  return stored?.source === source ? stored : firstPosition(source);
 }
 
 function runEndAt({ source, endedMs }: Position): RunEnd {

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { pause } from "../../../lib/base/pause.ts";
 import { functionIdleMsMax } from "../../../lib/function/limits.ts";
 import { freePort, freePorts } from "../../fixtures/process/free_ports.ts";
+import { chainOf } from "../../fixtures/routers/chains.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { addCents, amountOf, checkNumbers, orders } from "./orders.ts";
@@ -33,11 +34,15 @@ export async function fileJob(total: number): Promise<Figures> {
 }
 
 /** Each client posts its next order when it has the answer. This process is the slower side. */
-export async function webhookJob(records: number): Promise<Figures> {
+export async function webhookJob(
+  records: number,
+  buffer?: "disk",
+): Promise<Figures> {
   const total = records / 10;
   await using router = await HostedRouter.start();
   const port = freePort();
-  await applyLines(router, [listenerOn(port), toFile]);
+  const pipeline = JSON.parse(chainOf("p0", [listenerOn(port), toFile]));
+  await router.apply(JSON.stringify({ ...pipeline, buffer }));
   await until(() => accepts(port, orders(0, 1)[0]!));
   const waiting = orders(1, total).values();
   let done = 1;
@@ -51,6 +56,9 @@ export async function webhookJob(records: number): Promise<Figures> {
     watch(router, total, () => done),
     ...posting,
   ]);
+  // A buffer answers before the file has the order.
+  const lines = () => [...writtenParts(router)].join("").split("\n").length - 1;
+  await until(() => lines() >= total);
   checkNumbers(writtenParts(router), "amount", {
     count: total,
     sum: amountOf(total),

@@ -5,7 +5,7 @@
 import type { Shape } from "./shapes.ts";
 import { fileIn, local, type Site, type Subject, token } from "./site.ts";
 
-/** The paths of two builds. Only conditions use the larger build, so it adds no memory to the other shapes. */
+/** The paths of two builds. Only conditions and buffers use the larger build, so it adds no memory to the other shapes. */
 export interface CollectorBuilds {
   readonly basic: string;
   readonly withFilter: string;
@@ -24,7 +24,7 @@ export function collectorOf(builds: CollectorBuilds): Subject {
     speaksOtlp: true,
     executable: "otelcol",
     prepare: (shape, site) => [
-      shape.condition ? builds.withFilter : builds.basic,
+      shape.condition || shape.isBuffered ? builds.withFilter : builds.basic,
       "--config",
       fileIn(site, "config.yaml", JSON.stringify(configOf(shape, site))),
     ],
@@ -75,7 +75,7 @@ function configOf(shape: Shape, site: Site): object {
         log_conditions: [drops],
       };
     }
-    exporters[`otlp_grpc/${to}`] = exporterTo(to, site);
+    exporters[`otlp_grpc/${to}`] = exporterTo(to, shape, site);
     pipelines[`logs/${to}`] = {
       receivers: [`otlp/${from}`],
       processors: drops ? [`filter/${to}`] : [],
@@ -83,8 +83,10 @@ function configOf(shape: Shape, site: Site): object {
     };
   }
   const telemetry = { metrics: { level: "none" }, logs: { level: "warn" } };
-  const service = { telemetry, pipelines };
-  return { receivers, processors, exporters, service };
+  const storage = { directory: site.folder, fsync: true };
+  const extensions = shape.isBuffered ? { file_storage: storage } : {};
+  const service = { telemetry, pipelines, extensions: Object.keys(extensions) };
+  return { receivers, processors, exporters, extensions, service };
 }
 
 function receiverAt(port: number, { tls }: Site): object {
@@ -95,12 +97,18 @@ function receiverAt(port: number, { tls }: Site): object {
   return { protocols: { grpc } };
 }
 
-function exporterTo(port: number, { tls }: Site): object {
+function exporterTo(
+  port: number,
+  { isBuffered }: Shape,
+  { tls }: Site,
+): object {
   return {
     endpoint: local(port),
     compression: "none",
     // Without a queue, the source gets its ack only after the sink has answered.
-    sending_queue: { enabled: false },
+    sending_queue: isBuffered
+      ? { storage: "file_storage", block_on_overflow: true }
+      : { enabled: false },
     tls: tls ? { ca_file: tls.caFile } : { insecure: true },
     headers: tls && { authorization: `Bearer ${token}` },
   };

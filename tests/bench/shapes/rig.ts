@@ -99,8 +99,24 @@ export async function startRig(
     return JSON.parse(await source.ask(JSON.stringify(load)));
   }
 
+  /** Behind a buffer, records arrive after their acks. So this waits until the first sink has `least`. */
+  async function countSinks(least: number): Promise<Tallies> {
+    const all: Tallies[] = [];
+    const recordsAt = (at: number) =>
+      all.reduce((sum, each) => sum + each[at]!.records, 0);
+    await until(async () => {
+      all.push(JSON.parse(await sink.ask("count")));
+      return recordsAt(0) >= least;
+    }, { pollMs: 5, progress: () => recordsAt(0) });
+    const tallyAt = (at: number): Tally => {
+      const sum = all.reduce((sum, each) => sum + BigInt(each[at]!.sum), 0n);
+      return { records: recordsAt(at), sum: `${BigInt.asUintN(64, sum)}` };
+    };
+    return [tallyAt(0), tallyAt(1), tallyAt(2)];
+  }
+
   async function checkSinks(due: Tallies): Promise<void> {
-    const stored: Tallies = JSON.parse(await sink.ask("count"));
+    const stored = await countSinks(shape.isBuffered ? due[0].records : 0);
     if (mayRepeat) {
       const hasAll = due.every((it, at) => stored[at]!.records >= it.records);
       assert(hasAll, "records are lost");
@@ -113,12 +129,14 @@ export async function startRig(
     async push(seconds) {
       const beforeMs = cpuMsOf(pid);
       const acked = await send({ batch: shape.batch, seconds });
-      const cpuMs = cpuMsOf(pid) - beforeMs;
+      const ackedMs = performance.now();
       await checkSinks(acked.due);
+      const cpuMs = cpuMsOf(pid) - beforeMs;
+      const lateMs = shape.isBuffered ? performance.now() - ackedMs : 0;
       const { records } = acked.due[0];
       return {
         records,
-        perSecond: records / acked.seconds,
+        perSecond: records / (acked.seconds + lateMs / 1_000),
         cpuUs: 1_000 * cpuMs / records,
         peakMib: rssMaxOf(pid) / 2 ** 20,
       };

@@ -72,7 +72,8 @@ function pipelineOf(shape: Shape, site: Site): object {
       });
     }
   }
-  return { id: "bench", enabled: true, stages, edges };
+  const buffer = shape.isBuffered ? "disk" : undefined;
+  return { id: "bench", enabled: true, buffer, stages, edges };
 }
 
 function serviceOf(kind: Shape["service"], site: Site): object {

@@ -21,6 +21,8 @@ export interface Shape {
   /** The source calls `Push`, and opens no stream. */
   readonly unary?: boolean;
   readonly dropsRepeats?: boolean;
+  /** The source gets its ack when the record is flushed to a buffer on disk. */
+  readonly isBuffered?: boolean;
   readonly gzip?: boolean;
   /** Each connection has TLS and a token. */
   readonly tls?: boolean;
@@ -97,6 +99,16 @@ export const shapes: Readonly<Record<string, Shape>> = {
     ...direct,
     text: "`direct` to a sink that drops repeats",
     dropsRepeats: true,
+  },
+  disk: { ...direct, text: "`direct` with `buffer: disk`", isBuffered: true },
+  "disk-one": {
+    ...direct,
+    text: "`disk` with 64 calls of `Push`, of one event each",
+    isBuffered: true,
+    unary: true,
+    batch: 1,
+    pacedBatch: 1,
+    inFlight: 64,
   },
   gzip: { ...direct, text: "`direct` from a source with gzip", gzip: true },
   route: {

@@ -1,4 +1,4 @@
-/** Writes the tables of the manual, in Markdown. */
+/** Writes the table of the page on performance, in Markdown. */
 import { median } from "../load.ts";
 import type { Figures, Latency } from "./rig.ts";
 import { pushesPerSecond } from "./shapes.ts";
@@ -23,8 +23,6 @@ export interface Result extends Measured {
 
 type Pairs<Figure extends string> = readonly Pair<Record<Figure, number>>[];
 
-const readmeShapes = ["plain", "mixed"];
-
 const columns: Readonly<Record<string, (result: Result) => string>> = {
   "records a second": (it) => cellOf(it.rounds, "perSecond"),
   "CPU µs a record": (it) => cellOf(it.rounds, "cpuUs"),
@@ -45,23 +43,6 @@ export function ratioOf<Figure extends string>(
   );
 }
 
-/** Each page that shows one of the results, with its table. */
-export function tablesOf(results: readonly Result[]): string {
-  const { readme = [], others = [] } = Object.groupBy(
-    results,
-    ({ name }) => readmeShapes.includes(name) ? "readme" : "others",
-  );
-  return tableOf(
-    "README.md",
-    ["pipeline"],
-    readme.map((it) => [it.text, ...cellsOf(it)]),
-  ) + tableOf(
-    "docs/reference/performance.md",
-    ["shape", "pipeline"],
-    others.map((it) => [`\`${it.name}\``, it.text, ...cellsOf(it)]),
-  );
-}
-
 export function cellsOf(result: Result): string[] {
   return Object.values(columns).map((cell) => cell(result));
 }
@@ -79,12 +60,9 @@ function cellOf<Figure extends string>(
   return `${value} (${ratioOf(pairs, figure).toFixed(2)} ×)`;
 }
 
-function tableOf(
-  page: string,
-  labels: readonly string[],
-  rows: readonly string[][],
-): string {
-  if (rows.length === 0) return "";
+export function tableOf(results: readonly Result[]): string {
+  const labels = ["shape", "pipeline"];
+  const rows = results.map((it) => [`\`${it.name}\``, it.text, ...cellsOf(it)]);
   const head = [...labels, ...Object.keys(columns)];
   const widths = head.map((_, at) =>
     Math.max(...[head, ...rows].map((row) => row[at]!.length))
@@ -98,5 +76,5 @@ function tableOf(
   const lines = [head, rule, ...rows].map((row) =>
     `| ${row.map(pad).join(" | ")} |\n`
   );
-  return `\n${page}:\n\n${lines.join("")}`;
+  return `\n${lines.join("")}`;
 }

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { skippedIn } from "./collector.ts";
 import type { Figures } from "./rig.ts";
 import { shapes } from "./shapes.ts";
-import { tablesOf } from "./tables.ts";
+import { tableOf } from "./tables.ts";
 
 function figures(cpuUs: number): Figures {
   return { records: 1, perSecond: 1e6 / cpuUs, cpuUs, peakMib: 108 };
@@ -20,19 +20,10 @@ Deno.test("a table of shapes has medians, and compares within each round", () =>
   };
   const result = { text: "a → b", rounds, latency };
   assertEquals(
-    tablesOf([
-      { ...result, name: "plain", skipped: [] },
+    tableOf([
       { ...result, name: "tls", skipped: ["tokens"] },
     ]),
     `
-README.md:
-
-| pipeline | records a second | CPU µs a record |     peak MiB | p50 ms at 200 pushes/s |      p99.9 ms | Collector skips |
-| -------- | ---------------: | --------------: | -----------: | ---------------------: | ------------: | --------------- |
-| a → b    | 333,000 (2.00 ×) |   3.00 (0.50 ×) | 108 (1.00 ×) |          2.00 (0.50 ×) | 12.0 (1.50 ×) |                 |
-
-docs/reference/performance.md:
-
 | shape | pipeline | records a second | CPU µs a record |     peak MiB | p50 ms at 200 pushes/s |      p99.9 ms | Collector skips |
 | ----- | -------- | ---------------: | --------------: | -----------: | ---------------------: | ------------: | --------------- |
 | \`tls\` | a → b    | 333,000 (2.00 ×) |   3.00 (0.50 ×) | 108 (1.00 ×) |          2.00 (0.50 ×) | 12.0 (1.50 ×) | tokens          |

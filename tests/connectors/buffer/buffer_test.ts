@@ -151,6 +151,7 @@ test(
     const texts = numbers(2_000).map((n) => n.padEnd(4_000));
     const pushing = push(texts);
     await shown(/shop\.to-buffer.*buffer is full/, "status");
+    await shown(/The buffer of orders holds .* of 2\.0 MiB/, "status");
     await redis.restart();
     await pushing;
     assertEquals(await stored(texts.length), texts);

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { bufferWriter } from "../../../lib/builtin/jetstream/definition.ts";
-import { subjectOf } from "../../../lib/builtin/jetstream/messages.ts";
+import { subjectOf } from "../../../lib/builtin/jetstream/subjects.ts";
 import { driver as writerDriver } from "../../../lib/builtin/jetstream/sink.ts";
 import { driver as readerDriver } from "../../../lib/builtin/jetstream/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";

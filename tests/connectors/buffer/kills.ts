@@ -99,16 +99,14 @@ console.log(
 );
 
 async function apply(): Promise<void> {
+  const jetstream = {
+    servers: nats.map((each) => each.address),
+    monitoring: nats.map((each) => each.monitoring),
+    stream: "orders",
+  };
   await routers.apply(
-    pageExample("../../tasks/buffer", { 4222: 4222, 8222: 8222 })
-      .replace(
-        '["127.0.0.1:4222"]',
-        JSON.stringify(nats.map((each) => each.address)),
-      )
-      .replace(
-        '["http://127.0.0.1:8222"]',
-        JSON.stringify(nats.map((each) => each.monitoring)),
-      ),
+    pageExample("../../tasks/buffer")
+      .replace("buffer: disk", `buffer: ${JSON.stringify({ jetstream })}`),
   );
 }
 

@@ -45,6 +45,38 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     },
   );
 
+  await step("a tuple loses no field and changes no value", async () => {
+    await sql(
+      "CREATE TABLE pairs (p Tuple(a Decimal(4, 2), `b, c` Array(Tuple(Int8, String)))) ENGINE Memory",
+    );
+    const pair = (n: number, more = {}) =>
+      JSON.stringify({ p: { a: 1, "b, c": [[n, "x"]], ...more } });
+    const records = [pair(1), pair(300), pair(2, { d: 1 })];
+    await using sink = await openSink(driver, options("pairs"));
+    assertMatch(`${await sink.write(records)}`, /-128 to 127.*no field "d"/s);
+    const ignoring = options("pairs", { unknown_fields: "ignore" });
+    await using lenient = await openSink(driver, ignoring);
+    assertEquals(await lenient.write(records.slice(2)), ["ok"]);
+    assertEquals(
+      await sql("SELECT p FROM pairs ORDER BY p"),
+      "(1,[(1,'x')])\n(1,[(2,'x')])",
+    );
+  });
+
+  await step("a replacing table refuses an updated key", async () => {
+    await sql(
+      "CREATE TABLE moved (n Int8) ENGINE ReplacingMergeTree ORDER BY n",
+    );
+    await using sink = await openSink(driver, options("moved"));
+    const update = {
+      payload: new TextEncoder().encode('{"n":2}'),
+      recordType: "s.t.update",
+      metadata: { "change.old_key": '{"n":1}', "change.new_key": '{"n":2}' },
+    };
+    assertMatch(`${await sink.write([update])}`, /changes the key/);
+    assertEquals(await sql("SELECT count() FROM moved"), "0");
+  });
+
   await step("sink says by which parts its table replaces rows", async () => {
     const byN = "ReplacingMergeTree ORDER BY n", plain = "MergeTree ORDER BY n";
     const viewInto = (target: string) =>
@@ -141,8 +173,6 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
         /ORDER BY/,
       );
       assertMatch((await check("plain"))[0]!, /ReplacingMergeTree/);
-      await sql("CREATE TABLE pairs (p Tuple(Int8, String)) ENGINE Memory");
-      assertMatch((await check("pairs")).join(), /the Tuple "p"/);
       const absent = await rejection(check("none"), Code.FailedPrecondition);
       assertMatch(absent.message, /"default.none" does not exist$/);
       await rejection(

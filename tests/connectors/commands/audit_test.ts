@@ -139,10 +139,15 @@ testOrSkip(
     await run(`apply -f ${folder}/p.yaml`, "disable left right");
 
     const query = { query: "select * from t", cursor: "at", key: ["n"] };
-    await apply("rows", { ...query, every: "1h" }, { table: "picky" });
+    await apply("rows", { ...query, every: "1h" }, {
+      table: "picky",
+      on_conflict: "error",
+    });
     await shows("letters", "rows");
     await attempt("letters replay --pipeline rows");
-    await run("letters discard --pipeline rows");
+    const [job] = JSON.parse((await attempt("letters replays -o json")).stdout);
+    await run(`letters cancel ${job.replay_id}`);
+    await run("letters discard --pipeline rows --yes");
 
     await using picky = await pickySink(1, 2);
     const out = { sink: { url: picky.url } };
@@ -165,9 +170,25 @@ testOrSkip(
     const record = (await advised()).at(-1);
     await changeInDashboard(dashboard, `pipeline=held&record=${record}`);
     await pushed;
-    await run("letters discard --pipeline held", "delete held --force");
+    await run("letters discard --pipeline held --yes", "delete held --force");
 
-    await apply("rows", { ...query, every: "2h" }, { table: "picky" });
+    await Deno.writeTextFile(
+      `${folder}/p.yaml`,
+      JSON.stringify({
+        ...chain("kept", { in: { source: "kept" }, out }),
+        buffer: { disk: { keep: "1h" } },
+      }),
+    );
+    await run(
+      `apply -f ${folder}/p.yaml`,
+      "offsets reset kept/in --to earliest --only out --yes",
+      "delete kept --force",
+    );
+
+    await apply("rows", { ...query, every: "2h" }, {
+      table: "picky",
+      on_conflict: "error",
+    });
     await run(
       "rollback rows",
       "trigger rows",

@@ -5,7 +5,6 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { inputFlags } from "../../../lib/command/commands/shared_flags.ts";
 import { readRecords } from "../../../lib/command/records/record_input.ts";
 import { sourceReading } from "../../../lib/command/records/source_reading.ts";
-import { onWarning } from "../../../lib/base/log.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { readFlags } from "../../../lib/cli/flags.ts";
 import { podOf } from "../../../lib/builtin/file/container_line.ts";
@@ -79,9 +78,9 @@ Deno.test("container joins each stream apart, and keeps odd lines", () =>
       ...Array(4).fill("unreadable"),
     ]);
     assertMatch(read.at(-1)!, /is no line of CRI/);
-    assertMatch(
-      source.stage.logged.join(),
-      /^Line sent with U\+FFFD[^}]*line: 11,/,
+    assertEquals(
+      read.slice(4, 6).map((it) => JSON.parse(it).message_base64),
+      [undefined, "/w=="],
     );
     assertEquals(textOf(source.records[8]!.payload), "plain");
   }));
@@ -282,9 +281,10 @@ Deno.test("run and test read a log as its source does, and a sample as it is", (
     append(`${folder}/sample.jsonl`, '{"message":"a"}\n');
     const [sample] = await read(`${folder}/sample.jsonl`, container);
     assertEquals(textOf(sample!.payload), '{"message":"a"}');
-    const warnings: string[] = [];
-    using _ = { [Symbol.dispose]: onWarning((text) => warnings.push(text)) };
-    Deno.writeFileSync(path, Buffer.from(cri("oF\xff"), "latin1"));
-    await read(path, container);
-    assertMatch(warnings.join(), /Line sent with U\+FFFD/);
+    Deno.writeFileSync(path, Buffer.from(cri("oFa", "oF \xff"), "latin1"));
+    const [event] = await read(path, { ...container, multiline });
+    assertEquals(
+      JSON.parse(textOf(event!.payload)).message_base64,
+      btoa("a\n \xff"),
+    );
   }));

@@ -1,8 +1,7 @@
 /** Goal: data that is left out opens a problem, and its advice helps. Method: a real router, files and SQLite. */
 import { gzipSync } from "node:zlib";
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { AdminClient } from "../../../lib/apply/admin_client.ts";
-import { append } from "../../fixtures/drivers/file_follower.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { SqliteFile } from "../sqlite/file.ts";
@@ -40,13 +39,8 @@ Deno.test("data that is left out is a problem", async (t) => {
   db.exec("create table t (id int, remark text)");
   await apply({ file: files });
 
-  await t.step("a compressed file, until it is unpacked", async () => {
+  await t.step("but not a compressed file, which is read", async () => {
     Deno.writeFileSync(`${folder}/b.jsonl.gz`, gzipSync('{"id":2}\n'));
-    const [problem] = await openAre("compressed_file");
-    assertEquals([problem!.kind, problem!.stageId], ["data_left_out", "read"]);
-    assertMatch(problem!.detail, /b.jsonl.gz/);
-    append(`${folder}/b.jsonl`, '{"id":2}\n');
-    Deno.removeSync(`${folder}/b.jsonl.gz`);
     await arrived("id = 2");
     await openAre();
   });
@@ -55,7 +49,7 @@ Deno.test("data that is left out is a problem", async (t) => {
     "but not a query's new column, which a reset fills",
     async () => {
       db.exec(
-        "create table s (id integer primary key); insert into s values (8)",
+        "create table s (id integer primary key); insert into s values (7), (8)",
       );
       const query = { query: "select * from s", cursor: "id", key: ["id"] };
       await apply(
@@ -70,10 +64,11 @@ Deno.test("data that is left out is a problem", async (t) => {
       await until(() => warning() !== undefined);
       db.exec("insert into s values (9, 'new')");
       await arrived("id = 9 and remark = 'new'");
+      await arrived("id = 8 and remark = 'late'");
       await openAre();
       const [, command] = /conveyor (.* --yes)/.exec(warning()!)!;
       assertEquals((await router.ctl(...command!.split(" "))).code, 0);
-      await arrived("id = 8 and remark = 'late'");
+      await arrived("id = 7 and remark = 'late'");
       await openAre();
     },
   );

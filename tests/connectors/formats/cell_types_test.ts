@@ -102,11 +102,14 @@ Deno.test("a given schema reads cells, in files and in messages", async () => {
   ]);
 });
 
-Deno.test("a Parquet column that becomes text warns of its spelling, and the advised type keeps it", async () => {
-  const load = async (read: object): Promise<[string, unknown[]]> => {
+Deno.test("a text that would respell a Parquet column is refused, until an option decides", async () => {
+  const load = async (
+    read: object,
+    store = {},
+  ): Promise<[string, unknown[]]> => {
     using folder = new OnceFolder().pipeline({
       read: file({ path: "in.csv", ...read }),
-      store: file({ path: "out.parquet", require_empty: false }),
+      store: file({ path: "out.parquet", require_empty: false, ...store }),
     });
     await folder.write("in.csv", "code\n1.50\n").once("");
     const { stderr } = await folder.write("in.csv", "code\nx\n")
@@ -114,7 +117,13 @@ Deno.test("a Parquet column that becomes text warns of its spelling, and the adv
     const bytes = Deno.readFileSync(`${folder.path}/out.parquet`);
     return [stderr, (await binaryRowsOf("parquet", bytes)).flat()];
   };
-  assertMatch((await load({}))[0], /one spelling.*type text in "types"/);
+  const [said, kept] = await load({});
+  assertMatch(said, /does not fit.*keep_types: false/);
+  assertEquals(kept, ['{"code":1.5}']);
+  assertEquals((await load({}, { keep_types: false }))[1], [
+    '{"code":"1.5"}',
+    '{"code":"x"}',
+  ]);
   assertEquals((await load({ types: { code: "text" } }))[1], [
     '{"code":"1.50"}',
     '{"code":"x"}',

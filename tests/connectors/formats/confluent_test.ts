@@ -185,7 +185,7 @@ testOrSkip(missing, "Confluent's client and Apicurio", async (t) => {
     await until(async () =>
       (await router.ctl("letters", "list")).stdout.includes("schema 32639")
     );
-    await router.ctl("letters", "discard", "--all");
+    await router.ctl("letters", "discard", "--all", "--yes");
   });
 
   await t.step("they read a mirror, with each envelope", async () => {

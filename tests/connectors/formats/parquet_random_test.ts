@@ -100,7 +100,10 @@ Deno.test("random JSON keeps its values in Parquet over several runs", () =>
         : { path: `${own}/out.parquet` };
       const sent: string[] = [];
       for (let night = 0; night < 3; night++) {
-        await using sink = await openSink(driver, optionsOf(fileSink, options));
+        await using sink = await openSink(
+          driver,
+          optionsOf(fileSink, { ...options, keep_types: false }),
+        );
         for (const count of [1, 2]) {
           const rows = Array.from(
             { length: count },

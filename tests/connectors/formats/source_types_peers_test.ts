@@ -27,7 +27,12 @@ testOrSkip(
       pass: { function: "export default (record) => record;" },
       write: {
         connector: {
-          file: { folder: "out", format: "parquet", require_empty: false },
+          file: {
+            folder: "out",
+            format: "parquet",
+            require_empty: false,
+            keep_types: false,
+          },
         },
       },
     });

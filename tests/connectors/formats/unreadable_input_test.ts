@@ -37,7 +37,7 @@ Deno.test("the cursor waits at an unreadable line whose dead letter has no room"
   await until(async () => {
     const { stdout } = await router.ctl("letters", "list");
     if (stdout.includes("line 3")) {
-      await router.ctl("letters", "discard", "--all");
+      await router.ctl("letters", "discard", "--all", "--yes");
     }
     return stdout.includes("line 4");
   });

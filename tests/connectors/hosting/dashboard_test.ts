@@ -3,8 +3,9 @@
  * Method: two routers, with a buffer whose partitions they share, and a mirror.
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import type { Page } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { AdminClient, DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import { serveSink } from "@conveyor/grpc/connector";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -18,6 +19,8 @@ import {
 import { dashboardLink } from "../../fixtures/routers/dashboard_login.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
+import { numberOf, numbers } from "../../fixtures/routers/router_setup.ts";
+import { registered } from "../../fixtures/services/registered.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -101,9 +104,46 @@ testOrSkip(
         await cleansUp(page, cluster);
       },
     );
+    await t.step(
+      "shows the size, lag and reach of a buffer on disk",
+      () => seesDiskBuffer(browser),
+    );
     assertEquals(faults, []);
   },
 );
+
+/** Only a single router can have such a buffer. */
+async function seesDiskBuffer(browser: Browser): Promise<void> {
+  await using cluster = await RouterCluster.start(1, { deno: onLoopback }, [
+    "--http-addr",
+    "127.0.0.1:0",
+  ]);
+  await cluster.apply(`
+    id: visits
+    enabled: true
+    buffer: { disk: { keep: 1d } }
+    stages: [{ id: in, source: web }, { id: out, sink: store }]
+    edges: [in -> out]`);
+  await using source = await SourceClient.connect(cluster.urls[0]!, "web");
+  await source.pushAll(numbers(500));
+  const url = await cluster.nodes[0]!.dashboard();
+  const { page, faults } = await openPage(
+    browser,
+    `${url}#view=pipeline&pipeline=visits`,
+  );
+  const fill = /disk buffer: [\d.]+ \w+ of [\d.]+ \w+, back to \d/;
+  await shows(page, ".bar", fill);
+  await shows(page, ".backlog", /Behind by .* 500 records in flight/);
+  await shows(page, ".stage", /^in.from-buffer/);
+  const stored = new Set<number>();
+  await using _sink = await serveSink(
+    (record) => void stored.add(numberOf(record)),
+    registered(cluster.urls[0]!, "store"),
+  );
+  await shows(page, ".backlog", "No record is known to wait");
+  await shows(page, ".bar", fill);
+  assertEquals([stored.size, faults], [500, []]);
+}
 
 /** The sink does not exist, so all records stay in the buffer. */
 async function seesLag(
@@ -138,6 +178,11 @@ async function seesLag(
     /visits \/ out.*"absent"/,
   );
   await shows(page, ".stage", `${messages} batches`);
+  await shows(
+    page,
+    ".bar",
+    /jetstream buffer: [\d.]+ \w+ of 8.6 MiB, back to \d/,
+  );
   await page.keyboard.press("3");
   await shows(
     page,

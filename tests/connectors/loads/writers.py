@@ -83,7 +83,9 @@ def write(writer, seed, rows):
     pq.write_table(made, f"{name}.wanted")
     load = {"name": name, "path": f"{seed}_{writer}", "rows": rows}
     # Cells with such texts become dates and numbers, unless the source names their columns.
-    texts = {column: "text" for column in made.column_names if column.startswith(("us_date", "digits"))}
+    # In a workbook, numbers are only assumed for cells of text, so a late text is refused with this advice.
+    named = ("us_date", "digits", *(["late_text"] if writer.endswith("xlsx") else []))
+    texts = {column: "text" for column in made.column_names if column.startswith(named)}
     return {**load, "types": texts} if texts and re.search("csv|tsv|zip|xlsx", writer) else load
 
 

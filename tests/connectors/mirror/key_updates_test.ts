@@ -1,4 +1,5 @@
-/** A source with `existing_rows` warns of an updated key if, and only if, it feeds a sink that is no mirror. */
+/** A mirror moves the row of an updated key. A table beside it makes a dead letter, because it would keep the old row. */
+import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -9,7 +10,7 @@ import { sqliteTarget } from "./stores.ts";
 
 testOrSkip(postgresMissing, "an updated key of PostgreSQL", async () => {
   await using server = await PostgresServer.start();
-  await assertWarns(
+  await assertKeyUpdate(
     "postgres",
     server.url,
     "public",
@@ -19,10 +20,15 @@ testOrSkip(postgresMissing, "an updated key of PostgreSQL", async () => {
 
 testOrSkip(mysqlMissing("mariadb"), "an updated key of MariaDB", async () => {
   await using server = await MySqlServer.start("mariadb");
-  await assertWarns("mysql", server.url, "shop", (text) => server.query(text));
+  await assertKeyUpdate(
+    "mysql",
+    server.url,
+    "shop",
+    (text) => server.query(text),
+  );
 });
 
-async function assertWarns(
+async function assertKeyUpdate(
   connector: string,
   url: string,
   schema: string,
@@ -31,35 +37,37 @@ async function assertWarns(
   await using target = sqliteTarget();
   await using router = await HostedRouter.start();
   const { file } = target;
-  const pipelines = {
-    alone: [target.connector],
-    mixed: [target.connector, "log"],
+  const source = { url, tables: [`${schema}.users`], existing_rows: true };
+  const table = {
+    path: `${router.folder}/plain.db`,
+    table: "plain",
+    create: true,
+    columns: { id: "json.after.id" },
+    key: ["id"],
+    on_conflict: "update",
   };
-  for (const [id, sinks] of Object.entries(pipelines)) {
-    const source = { url, tables: [`${schema}.${id}`], existing_rows: true };
-    const copy = `${schema}_${id}`;
-    const hasKey = (key: string): boolean =>
-      file.values("select name from sqlite_schema").flat().includes(copy) &&
-      file.values(`select id from ${copy}`).join() === key;
-    await run(`create table ${id} (id int primary key)`);
-    await run(`insert into ${id} values (1)`);
-    await router.apply(JSON.stringify({
-      id,
-      enabled: true,
-      stages: [
-        { id: "read", connector: { [connector]: source } },
-        ...sinks.map((connector, n) => ({ id: `sink${n}`, connector })),
-      ],
-      edges: sinks.map((_, n) => `read -> sink${n}`),
-    }));
-    await until(() => hasKey("1"));
-    await run(`update ${id} set id = 2`);
-    await until(() => hasKey("2"));
-  }
-  const warned = () =>
-    router.process.lines.flatMap((line) =>
-      /Key of a row was updated.*table=\w+\.(\w+)/.exec(line)?.[1] ?? []
-    );
-  await until(() => warned().includes("mixed"));
-  assertEquals(warned(), ["mixed"]);
+  const copy = `${schema}_users`;
+  const hasKey = (key: string): boolean =>
+    file.values("select name from sqlite_schema").flat().includes(copy) &&
+    file.values(`select id from ${copy}`).join() === key;
+  await run("create table users (id int primary key)");
+  await run("insert into users values (1)");
+  await router.apply(JSON.stringify({
+    id: "p",
+    enabled: true,
+    stages: [
+      { id: "read", connector: { [connector]: source } },
+      { id: "mirror", connector: target.connector },
+      { id: "plain", connector: { sqlite: table } },
+    ],
+    edges: ["read -> mirror", "read -> plain"],
+  }));
+  await until(() => hasKey("1"));
+  await run("update users set id = 2");
+  await until(() => hasKey("2"));
+  await until(async () =>
+    (await router.ctl("letters", "list")).stdout.includes("changes the key")
+  );
+  using plain = new DatabaseSync(table.path);
+  assertEquals(plain.prepare("select id from plain").all(), [{ id: 1 }]);
 }

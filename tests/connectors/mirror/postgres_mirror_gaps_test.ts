@@ -175,7 +175,7 @@ testOrSkip(
     await trial.apply();
     const { stdout, stderr } = await router.ctl("letters", "replay", "--all");
     assertStringIncludes(stdout + stderr, "would reach a mirror");
-    await router.ctl("letters", "discard", "--pipeline", "letters");
+    await router.ctl("letters", "discard", "--pipeline", "letters", "--yes");
     await trial.source`insert into items values (2)`;
     await trial.equal();
   },

@@ -55,20 +55,22 @@ testOnBoth("the source of changes", async (server, t) => {
     },
   );
 
-  await t.step("warns of an update of a key", async () => {
-    const warnings = () =>
-      source.stage.logged.filter((line) => /^Key of a row/.test(line));
+  await t.step("marks an update of a key", async () => {
+    const keys = () => {
+      const { metadata } = recordsOf(source.lastEvent!).at(-1)!;
+      return [metadata["change.old_key"], metadata["change.new_key"]].join(" ");
+    };
     await source.after(
       "create table keyed (v int, a int, b varchar(9), primary key (a, b))",
       "insert keyed values (0, 1, 'x'), (0, 2, 'x')",
       "update keyed set v = 1",
     );
-    assertEquals(warnings(), []);
+    assertEquals(keys(), " ");
     assertEquals(await source.after("update keyed set b = 'y'"), [
       "update 1,1,y",
       "update 1,2,y",
     ]);
-    assertMatch(warnings().join(), /^[^}]*"shop.keyed" }$/);
+    assertEquals(keys(), '{"a":2,"b":"x"} {"a":2,"b":"y"}');
     await source.after("drop table keyed");
   });
 

@@ -94,6 +94,7 @@ for (const flavor of flavors) {
         table: "clocks",
         create: true,
         key: ["at"],
+        keep_types: false,
       });
       const times = ["09:05:00.000", "23:59:59.120", "noon"];
       for (const batch of [times.slice(0, 1), times.slice(1)]) {

@@ -115,7 +115,7 @@ test("nats sink refuses only the bad records, and sends no commands in headers",
     "orders.new.b",
   ]);
   assertEquals(records[0]!.metadata!.city, "Zürich");
-  assertMatch(stage.logged.join(), /Metadata dropped.*Nats-Rollup/s);
+  assertEquals(records[1]!.metadata!["Original-Nats-Rollup"], "all");
 });
 
 test("nats sink refuses metadata with spaces at an end, until it is trimmed or encoded", async (server) => {
@@ -216,6 +216,33 @@ testOrSkip(natsMissing, "nats verifies the server and logs in", async () => {
   assertMatch(await refusal({ tls: {} }), /certificate/);
   assertMatch(await refusal({ servers: [server.address] }), /certificate/);
 });
+
+testOrSkip(
+  natsMissing,
+  "nats keeps the bytes of two connections with TLS apart",
+  async () => {
+    await using server = await NatsServer.start(
+      `tls { cert_file: "${tlsFolder}/server.pem", key_file: "${tlsFolder}/server.key" }`,
+    );
+    const options = sourceOptions(server, {
+      servers: [`localhost:${server.port}`],
+      tls: { ca: await Deno.readTextFile(`${tlsFolder}/ca.pem`) },
+    });
+    const echo = (subject: string) =>
+      withNats(options, async ({ core }) => {
+        const sent = Array.from(
+          { length: 60 },
+          (_, n) => `${subject}${n}\r\n`.repeat(3 ** (n % 12)),
+        );
+        const arrivals = core.subscribe(subject, { max: sent.length });
+        for (const text of sent) core.publish(subject, text);
+        const arrived = await Array.fromAsync(arrivals);
+        const isRight = arrived.map((each, n) => each.string() === sent[n]);
+        assertEquals(isRight, sent.map(() => true));
+      });
+    await Promise.all([echo("a"), echo("b")]);
+  },
+);
 
 testOrSkip(
   natsMissing,

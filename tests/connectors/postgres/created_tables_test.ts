@@ -80,7 +80,7 @@ testOrSkip(postgresMissing, "create in postgres", async (t) => {
         Object.fromEntries(values.map((value, at) => [`c${at}`, value]));
       await using sink = await open(
         "known",
-        {},
+        { keep_types: false },
         await announcing(named(part(0))),
       );
       for (const k of [1, 3]) {
@@ -197,7 +197,7 @@ testOrSkip(postgresMissing, "create in postgres", async (t) => {
   await t.step(
     "keeps the stored digits when a column becomes text",
     async () => {
-      await using sink = await open("digits");
+      await using sink = await open("digits", { keep_types: false });
       await sink.write(['{"n":1,"a":1.10,"b":false,"j":{}}']);
       await sink.write(['{"n":2,"a":9007199254740993.000,"b":true,"j":""}']);
       await sink.write(['{"n":3,"a":"007","b":0,"j":"[1]"}']);

@@ -9,7 +9,7 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
 testOrSkip(
   postgresMissing,
-  "postgres sink finds the rows behind unknown errors, and warns at their replay",
+  "postgres sink finds the rows behind unknown errors, and refuses their replay until it has a version",
   async () => {
     await using server = await PostgresServer.start();
     const { sql, url } = server;
@@ -57,12 +57,12 @@ testOrSkip(
     await until(async () =>
       /closed[^]*nowhere/.test((await router.ctl("letters", "list")).stdout)
     );
-    assertStringIncludes(
-      await (await fetch(`http://${dashboard}/api/letters`, {
-        headers: await ownerHeaders(router.url),
-      })).text(),
-      "may overwrite a newer row",
-    );
+    const origin = `http://${dashboard}`;
+    const asked = await fetch(`${origin}/api/replay?pipeline=pay`, {
+      method: "POST",
+      headers: { ...await ownerHeaders(router.url), origin },
+    });
+    assertStringIncludes(await asked.text(), "may overwrite a newer row");
     const replay = () => router.ctl("letters", "replay", "--all");
     assertStringIncludes(
       (await replay()).stderr,

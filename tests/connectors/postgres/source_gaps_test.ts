@@ -1,5 +1,10 @@
 /** The `postgres` source reads a change or says that it does not, and never stops the application. */
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { Buffer } from "node:buffer";
 import postgres from "postgres";
 import { AdminClient } from "../../../lib/apply/admin_client.ts";
@@ -138,7 +143,11 @@ edges: [in -> out]`);
       create table keyless () inherits (parent);
       create table grandchild (primary key (id)) inherits (keyless)`);
     const given = { tables: ["orders", "parent"] };
-    assertMatch(await check(given), /keyless, a child .* needs a primary key/);
+    await assertRejects(
+      () => check(given),
+      Error,
+      "keyless: it needs a primary",
+    );
     await using source = await open(given);
     await using reading = await source.read();
     await sql.unsafe(`insert into keyless values (0);

@@ -68,13 +68,11 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
     assert(Math.abs(Number(eventTime!.seconds) - Date.now() / 1_000) < 600);
   });
 
-  await t.step("warns of an update of a key", async () => {
+  await t.step("marks an update of a key", async () => {
     for (const identity of ["default", "full"]) {
       const table = `keyed_${identity}`;
-      const warnings = () =>
-        stage.logged.filter((line) =>
-          /^Key of a row/.test(line) && line.includes(table)
-        ).length;
+      const keysOf = ({ metadata }) =>
+        [metadata["change.old_key"], metadata["change.new_key"]].join(" ");
       await sql.unsafe(
         `create table ${table} (v int, a int, b text, primary key (a, b));
         alter table ${table} replica identity ${identity};
@@ -83,13 +81,11 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
       await using source = await open({ tables: [table] });
       await using reading = await source.read();
       await sql`update ${sql(table)} set v = 1`;
-      await reading.take(2);
-      assertEquals(warnings(), 0);
+      assertEquals((await reading.take(2)).map(keysOf), [" ", " "]);
       await sql`update ${sql(table)} set b = 'y'`;
-      const oldKeys = (await reading.take(2)).map((each) =>
-        jsonOf(each).before.b
-      );
-      assertEquals([oldKeys, warnings()], [["x", "x"], 1]);
+      const records = await reading.take(2);
+      assertEquals(records.map((each) => jsonOf(each).before.b), ["x", "x"]);
+      assertEquals(keysOf(records[1]), '{"a":2,"b":"x"} {"a":2,"b":"y"}');
     }
   });
 

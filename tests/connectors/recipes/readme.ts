@@ -45,7 +45,14 @@ export async function followReadme(
     printed += await user.shell(commandsOf(language!, text!));
   }
   printed += await user.shell("kill $(jobs -p); wait");
-  for (const text of ["sums agree", "on the wall: HELLO", '{"wind":9.5}']) {
+  for (
+    const text of [
+      "sums agree",
+      "hello, router",
+      "on the wall: HELLO",
+      '{"wind":9.5}',
+    ]
+  ) {
     assertStringIncludes(printed, text);
   }
   assertEquals(printed.match(/.* WARN .*/g), null);

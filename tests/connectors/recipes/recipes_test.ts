@@ -30,6 +30,7 @@ import { checks as mysql } from "./checks/mysql.ts";
 import { checks as nightly } from "./checks/nightly.ts";
 import { checks as parquet } from "./checks/parquet.ts";
 import { checks as query } from "./checks/query.ts";
+import { checks as repair } from "./checks/repair.ts";
 import { checks as repeats } from "./checks/repeats.ts";
 import { checks as telemetry } from "./checks/telemetry.ts";
 import { checks as trial } from "./checks/trial.ts";
@@ -53,6 +54,7 @@ const checks: RecipeChecks = {
   ...nightly,
   ...parquet,
   ...query,
+  ...repair,
   ...repeats,
   ...telemetry,
   ...trial,

@@ -124,12 +124,7 @@ Deno.test("a second run neither repeats nor lacks rows", async (t) => {
     folder.pipeline({ read: { connector: read }, out: table("e1", upsert) });
     assertEquals(await said("--data-dir e"), "");
     await db.run("alter table b add more int default 7");
-    const warning = await said("--data-dir e");
-    assertMatch(
-      warning,
-      /^Query has new columns.*without --data-dir.*columns=more$/,
-    );
-    assertEquals([await said(), await said("--data-dir e")], ["", ""]);
+    assertEquals(await said("--data-dir e"), "");
     assertEquals(await db.rows("select sum(more) from e1"), ["14"]);
   });
 

@@ -42,8 +42,8 @@ const stories: Record<string, string> = {
 const edits = [
   undefined,
   undefined,
-  { clause: "text", rain: "double", idle: "double" },
-  { clause: "text", rain: "double", idle: "double" },
+  { clause: "text", rain: "double", idle: "double", fee: "text" },
+  { clause: "text", rain: "double", idle: "double", fee: "text" },
   { fee: "auto", clause: "auto" },
   { fee: "auto", clause: "auto", rain: "integer" },
 ];

@@ -39,7 +39,7 @@ export async function sharedSteps(
   { open, check, rows }: Trial,
 ) {
   await t.step("keeps values whose kind differs from the first", async () => {
-    await using sink = await open("kinds");
+    await using sink = await open("kinds", { keep_types: false });
     const big = "12345678901234567890.123456789";
     for (
       const record of [

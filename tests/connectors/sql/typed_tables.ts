@@ -40,14 +40,32 @@ const histories: readonly (readonly string[])[] = [
   ["0001-01-01T00:00:00Z", "2026-01-31T13:45:00"],
 ];
 
+const widens = { keep_types: false };
+
 /** `typesOf` gives the declared types of a table. */
 export async function typedSteps(
   t: Deno.TestContext,
   { open, rows }: Trial,
   typesOf: (table: string) => Promise<readonly string[]>,
 ) {
+  await t.step("refuses a text that would respell earlier values", async () => {
+    const first = { f: "NaN", b: "TRUE", i: "7" };
+    for (const [name, cell] of Object.entries(first)) {
+      await using sink = await open(`late_${name}`);
+      await sink.write([cells({ v: cell })]);
+      const [late, next] = await sink.write(
+        [cells({ v: "x" }), cells({ v: cell })],
+      );
+      assertMatch(late!, name === "i" ? /^ok$/ : /into text.*keep_types/);
+      assertEquals(
+        [next, await rows(`select count(*) from late_${name}`)],
+        ["ok", [name === "i" ? "3" : "2"]],
+      );
+    }
+  });
+
   await t.step("keeps each earlier value when a column widens", async () => {
-    await using sink = await open("histories");
+    await using sink = await open("histories", widens);
     const expected = [];
     for (let n = 0; n < 4; n++) {
       const row = histories.map((history, k) => [`c${k}`, history[n] ?? ""]);
@@ -60,7 +78,7 @@ export async function typedSteps(
 
   await t.step("keeps the zeros of floats beside NaN", async () => {
     const stage = stageOf();
-    await using sink = await open("floats", {}, stage);
+    await using sink = await open("floats", widens, stage);
     await sink.write([cells({ v: "1.50" }), cells({ v: "NaN" })]);
     await sink.write([cells({ v: "x" })]);
     assertEquals(await rows("select v from floats order by v"), [
@@ -68,7 +86,7 @@ export async function typedSteps(
       "NaN",
       "x",
     ]);
-    assertMatch(stage.logged.join(), /now all have one spelling/);
+    assertMatch(stage.logged.join(), /became text/);
   });
 
   await t.step("widens alike wherever a batch ends", async () => {
@@ -81,7 +99,7 @@ export async function typedSteps(
     ].map(([a, b, c, d], n) => cells({ n: `${n}`, a, b, c, d }));
     const results = [];
     for (let border = 1; border < records.length; border++) {
-      await using sink = await open(`border${border}`);
+      await using sink = await open(`border${border}`, widens);
       for (const part of [[0, 1], [1, border], [border]]) {
         const batch = records.slice(...part);
         assertEquals(await sink.write(batch), batch.map(() => "ok"));
@@ -94,7 +112,7 @@ export async function typedSteps(
 
   await t.step("keeps the spelling of a writer's first batch", async () => {
     for (const batch of [["1.5"], ["1e-7", "x"]]) {
-      await using sink = await open("appended");
+      await using sink = await open("appended", widens);
       await sink.write(batch.map((v) => cells({ v })));
     }
     assertEquals(await rows("select v from appended order by v"), [
@@ -139,8 +157,8 @@ export async function typedSteps(
   });
 
   await t.step("lets a writer with an old description go on", async () => {
-    await using first = await open("lanes");
-    await using second = await open("lanes");
+    await using first = await open("lanes", widens);
+    await using second = await open("lanes", widens);
     const at = "2026-01-31T13:45:00Z";
     await first.write([cells({ n: "1", at, ok: "true", late: "" })]);
     await second.write([cells({ n: "2", at: "?", ok: "?", late: "5" })]);
@@ -155,7 +173,7 @@ export async function typedSteps(
   await t.step("lets several writers widen one table at once", async () => {
     const values = ["", "7", "1.5", "007", "true", "2026-01-31"];
     await Promise.all([0, 1, 2].map(async (lane) => {
-      await using sink = await open("crowd");
+      await using sink = await open("crowd", widens);
       for (const [k, value] of values.entries()) {
         const record = cells({ n: `${3 * k + lane}`, [`v${lane % 2}`]: value });
         assertEquals(await sink.write([record]), ["ok"]);

@@ -221,7 +221,9 @@ export const mirrorSituations = {
     await mirror.equal("items", "others");
     assertMatch(
       await mirror.refusal({ id: `${trial.id}b`, options }),
-      new RegExp(`stage ${trial.id}/out keeps the copy|copy of another stage`),
+      new RegExp(
+        `another pipeline keeps the copy of a table there.* \\(pipeline "${trial.id}"\\)|copy of another stage`,
+      ),
     );
   },
 

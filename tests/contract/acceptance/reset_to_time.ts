@@ -34,7 +34,7 @@ export async function assertResetToTime(
     assertNotEquals(code, 0);
     return assertMatch(
       stderr,
-      /cannot go back|cannot find its records by time|has no times|a buffer deletes/,
+      /cannot go back|cannot find its records by time|has no times|without "keep" deletes/,
     );
   }
   await origin.put(rows.slice(0, 3));

@@ -254,7 +254,7 @@ async function inFlight(trial: Trial): Promise<number> {
 
 /** Calls the driver directly, because a router stores only a few of the cursors. */
 async function readAfter(
-  { connector }: Trial,
+  { connector, router }: Trial,
   origin: Origin,
   cursor: string | undefined,
   count: number,
@@ -262,7 +262,8 @@ async function readAfter(
   const spec = connectorNamed(connector)!.source!;
   const { driver } = await spec.load();
   const options = optionsOf(spec, origin.options);
-  const reader = await driver.open(options, stageOf()) as Reader;
+  const stage = { ...stageOf(), dataDir: `${router.folder}/data` };
+  const reader = await driver.open(options, stage) as Reader;
   try {
     await using reading = new Reading(reader, cursor);
     return await reading.take(count);

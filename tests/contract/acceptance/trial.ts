@@ -10,6 +10,7 @@ import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { DeadLetterClient } from "../../../clients/dead_letter_client.ts";
 import { SourceClient } from "../../../clients/source_client.ts";
 import { pause } from "../../../lib/base/pause.ts";
+import { buffers } from "../../../lib/builtin/connectors.ts";
 import { serveSink } from "../../../lib/connector/connector.ts";
 import type { Role } from "../../../lib/connector/contract.ts";
 import { cursorIn } from "../../../lib/connector/cursor/cursor_store.ts";
@@ -23,7 +24,6 @@ import { until } from "../../fixtures/time/until.ts";
 import { Receiver } from "./receiver.ts";
 import type { Outage } from "./subject.ts";
 
-const buffer = "jetstream";
 let trials = 0;
 
 export class Trial implements AsyncDisposable {
@@ -47,9 +47,13 @@ export class Trial implements AsyncDisposable {
     readonly admin: AdminClient,
   ) {}
 
+  get #isBuffer(): boolean {
+    return buffers.some(({ name }) => name === this.connector);
+  }
+
   /** The stage in which the connector is a source. */
   get sourceStage(): string {
-    return this.connector === buffer ? "in.from-buffer" : "in";
+    return this.#isBuffer ? "in.from-buffer" : "in";
   }
 
   /** Applies the pipeline file, with further fields for the stage `out`. Returns the warnings. */
@@ -60,7 +64,7 @@ export class Trial implements AsyncDisposable {
   ): Promise<string[]> {
     const { id } = this;
     const connector = { [this.connector]: options };
-    const at = this.connector === buffer ? "buffer" : this.role;
+    const at = this.#isBuffer ? "buffer" : this.role;
     if (at !== "sink") await this.serveReceiver();
     return await this.applyFile({
       id,
@@ -165,7 +169,7 @@ export class Trial implements AsyncDisposable {
     await using client = await DeadLetterClient.connect(this.router.url);
     const filter = { pipelineId: this.id };
     const letters = await Array.fromAsync(client.list(filter));
-    if (letters.length > 0) await client.discard(filter);
+    if (letters.length > 0) await client.discard(filter, { yes: true });
     return letters;
   }
 

@@ -1,5 +1,8 @@
 /** Steps that try the values of the chart. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { once } from "node:events";
+import { get } from "node:https";
+import { text } from "node:stream/consumers";
 import { until } from "../../fixtures/time/until.ts";
 import { hostOf } from "./cluster.ts";
 import { sh, succeeds } from "./programs.ts";
@@ -99,8 +102,13 @@ export async function lackSecret(site: Site): Promise<void> {
     await routers.upgrade({ secrets: { files: ["db"] } });
     const reason = async () => {
       const { address, uid } = (await routers.pods())[2]!;
-      const answer = await fetch(`http://${hostOf(address)}:9464/readyz`);
-      return uid === third!.uid ? "" : await answer.text();
+      const url = `https://${hostOf(address)}:9464/readyz`;
+      const [answer] = await once(
+        get(url, { rejectUnauthorized: false }),
+        "response",
+      );
+      const body = await text(answer);
+      return uid === third!.uid ? "" : body;
     };
     await until(
       () => reason().then((it) => /COPY_URL/.test(it), () => false),

@@ -6,6 +6,7 @@ import {
   ReplayStatus,
 } from "../../../proto/messages/dead_letters.ts";
 import { serviceOf } from "../../../proto/service.ts";
+import { sparesService } from "../../../proto/services.ts";
 import type { Walk } from "./walk.ts";
 
 const { methods: letters } = serviceOf<DeadLettersMethods>(
@@ -42,7 +43,8 @@ export const letterWalks: readonly Walk[] = [
       const found = await here.stream(letters.search, [{ filter }]);
       assertEquals(found[0]!.groups[0]!.deadLetterIds, ids);
       const none = { filter, text: "in no record" };
-      assertEquals(await here.stream(letters.search, [none]), []);
+      const nothing = await here.stream(letters.search, [none]);
+      assertEquals(nothing.flatMap(({ groups }) => groups), []);
       // Each node stores its own dead letters.
       await there.answers(letters.stats, { filter }, { count: 0n });
       const { holders } = await here.answers(letters.listHolders, {});
@@ -62,6 +64,11 @@ export const letterWalks: readonly Walk[] = [
         status !== ReplayStatus.Settled
       );
       assertEquals(refused.length, 2, "there is no such pipeline");
+      const { jobs } = await here.answers(letters.listReplays, { filter });
+      const { replayId, failed } = jobs.at(-1)!;
+      assertEquals(failed, 2n);
+      const { job } = await here.answers(letters.cancelReplay, { replayId });
+      assertEquals(job, jobs.at(-1));
 
       await here.refuses(Code.InvalidArgument, letters.setAside, filter);
       await here.refuses(Code.NotFound, letters.setAside, {
@@ -73,10 +80,24 @@ export const letterWalks: readonly Walk[] = [
       const one = { deadLetterIds: ids.slice(0, 1) };
       await here.answers(letters.discard, { filter: one }, { discarded: 1n });
       await here.answers(letters.discard, { filter: one }, { discarded: 0n });
-      await here.answers(letters.discard, { filter }, { discarded: 1n });
+      await here.refuses(Code.InvalidArgument, letters.discard, { filter });
+      await here.answers(letters.discard, { filter, yes: true }, {
+        discarded: 1n,
+      });
       await here.refuses(Code.NotFound, letters.get, {
         deadLetterId: ids[0]!,
       });
+    },
+  },
+  {
+    title: "a router keeps spares only in the latest session of their lot",
+    run: async (here, _there, lot) => {
+      const { listSpares, keepSpares, findKnown } = sparesService.methods;
+      await here.refuses(Code.Aborted, keepSpares, { lot, session: "a" });
+      const [page] = await here.stream(listSpares, [{ lot, session: "a" }]);
+      assertEquals(page!.ids, []);
+      await here.answers(keepSpares, { lot, session: "a" });
+      await here.answers(findKnown, { ids: ["none"] }, { ids: [] });
     },
   },
   {

@@ -111,6 +111,12 @@ export const progressWalks: readonly Walk[] = [
       const toTime = progress.resetSourceToTime, time = "2026-01-31T08:00:00Z";
       await here.refuses(Code.InvalidArgument, toTime, { sourceId, time: "8" });
       await here.refuses(Code.FailedPrecondition, toTime, { sourceId, time });
+      const forSinks = progress.resetSourceForSinks, sinks = ["out"];
+      await here.refuses(Code.InvalidArgument, forSinks, { sourceId });
+      await here.refuses(Code.FailedPrecondition, forSinks, {
+        sourceId,
+        sinks,
+      });
       await here.answers(reset, { sourceId, next: 3n }, { partitions: [0] });
       await there.answers(progress.getSourceOffset, { sourceId }, {
         offsets: { 0: 3n },

@@ -67,7 +67,8 @@ Deno.test({
       "--router",
       founders,
     ]);
-    assertEquals(code, 0, stderr);
+    // Only the stopped router has seen the record, so its number is unknown.
+    assertEquals(code, words[0] === "trace" ? 1 : 0, stderr);
     assert(!/router 4|4 routers/i.test(stdout + stderr), stdout + stderr);
   }
 

@@ -233,7 +233,7 @@ await repeat({
     await letters.stats(filter, lasting);
     assertEquals((await all(letters.list(filter, lasting))).length, 1);
     assertEquals((await all(letters.replay(filter, lasting))).length, 1);
-    assertEquals(await letters.discard(filter, lasting), 1n);
+    assertEquals(await letters.discard(filter, { ...lasting, yes: true }), 1n);
   },
   async backups(n) {
     await backups.create(`backup-${n}`, lasting);

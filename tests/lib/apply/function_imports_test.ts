@@ -4,7 +4,7 @@ import {
   needsBundle,
   withResolvedPaths,
 } from "../../../lib/apply/function_imports.ts";
-import { withLines } from "../../../lib/function/bundle_lines.ts";
+import { withLines } from "../../../lib/records/pipeline/bundle_lines.ts";
 
 Deno.test("needsBundle() finds imports of files and packages, and not of types or built-in modules", () => {
   const bundled = [

@@ -297,7 +297,7 @@ for (
     [
       "an alias of itself",
       text("orders") + "description: &a [*a]\n",
-      "description must be a string",
+      "the alias *a is inside its own anchor",
     ],
   ] as const
 ) {

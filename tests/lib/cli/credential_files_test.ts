@@ -14,7 +14,11 @@ Deno.test("CredentialFiles renews a changed file once it is stable, and outlives
     await files.readFirst(key);
     const renewed: unknown[] = [];
     const check = (isForced = false) =>
-      files.check(({ tokens }) => renewed.push(tokens), isForced);
+      files.check(
+        ({ tokens, tokensUnread }) =>
+          renewed.push(tokens ?? tokensUnread?.includes(path)),
+        isForced,
+      );
     for (
       const text of ["first", "first", "", "sec", "second", "second", "second"]
     ) {
@@ -25,7 +29,7 @@ Deno.test("CredentialFiles renews a changed file once it is stable, and outlives
     await check(true);
     await Deno.writeTextFile(path, "third");
     await check(true);
-    assertEquals(renewed, ["second", "third"]);
+    assertEquals(renewed, ["second", true, "third"]);
   }));
 
 Deno.test("CredentialFiles revokes tokens while the node token is missing", () =>

@@ -1,7 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { RecordRewriter } from "../../../lib/data/record_rewriter.ts";
+import { setIngestionTime } from "../../../proto/ingestion_time.ts";
 import { RecordView } from "../../../proto/record_view.ts";
+import { WireWriter } from "../../../proto/wire_writer.ts";
 import { recordsOf, viewOf } from "../../fixtures/flow/record_buffers.ts";
 import {
   recordBatchMessage,
@@ -66,4 +68,49 @@ Deno.test("RecordRewriter writes one id, also for a record that had none or two"
       ],
     }),
   );
+});
+
+Deno.test("RecordRewriter adds a key to a bare id as to any other", () => {
+  const key = new ByteWriter().text("k".repeat(30));
+  const records = Array.from({ length: 120 }, (_, length) => ({
+    id: { sourceId: "s".repeat(length), sequenceNumber: length },
+    payload: new Uint8Array(7 * length).fill(length),
+  }));
+  const view = viewOf(records);
+  setIngestionTime(view, 1_234);
+  assertEquals(view.hasBareIds, true);
+  const bare = new RecordRewriter(), any = new RecordRewriter();
+  for (const i of records.keys()) {
+    bare.addBareWithKey(view, i, key);
+    any.addWithKey(view, i, key);
+  }
+  assertEquals([bare.batch(), bare.ends], [any.batch(), any.ends]);
+});
+
+Deno.test("RecordView.hasBareIds is false if any id has a key, or is long, late, missing or repeated", () => {
+  const id = { sourceId: "shop", sequenceNumber: 9 };
+  const payload = new Uint8Array(40);
+  const hasBareIds = (records: readonly object[][]): boolean => {
+    const batch = new WireWriter();
+    for (const parts of records) {
+      batch.uint32(0x12).fork();
+      for (const part of parts) batch.raw(recordMessage.encode(part));
+      batch.ldelim();
+    }
+    return new RecordView().reset(batch.finish()).addBatch().hasBareIds;
+  };
+  const bare = Array<object[]>(3).fill([{ id, payload }]);
+  assertEquals(hasBareIds(bare), true);
+  const others = [
+    [{ id: { ...id, idempotencyKey: Uint8Array.of(1) }, payload }],
+    [{ id: { ...id, sourceId: "s".repeat(130) } }],
+    [{ payload }, { id }],
+    [{ payload }],
+    [{ id, payload }, { id }],
+  ];
+  for (const other of others) {
+    for (const at of bare.keys()) {
+      assertEquals(hasBareIds(bare.with(at, other)), false);
+    }
+  }
 });

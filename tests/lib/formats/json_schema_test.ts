@@ -1,4 +1,5 @@
-import { assertThrows } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { assertEquals, assertThrows } from "@std/assert";
 import { Misfit } from "../../../lib/formats/misfit.ts";
 import { codecOf, schemaOf } from "../../fixtures/formats/schema_samples.ts";
 
@@ -47,4 +48,17 @@ Deno.test("JSON Schema reads the keywords of draft 4 as that draft means them", 
   encode('{"id":2,"n":4,"fixed":{"id":"a"}}');
   assertThrows(() => encode('{"id":0}'), Misfit, '"id" must be > 0');
   assertThrows(() => encode('{"n":5}'), Misfit, '"n" must be < 5');
+});
+
+Deno.test("a reader checks each message by its own schema, or by the wanted one", async () => {
+  const own = schemaOf("json", '{"required":["id"]}');
+  const { decode } = await codecOf(own);
+  assertEquals(decode(Buffer.from('{"id": 1.10}')), '{"id": 1.10}');
+  assertThrows(
+    () => decode(Buffer.from("{}")),
+    Error,
+    "required property 'id'",
+  );
+  const any = await codecOf(own, {}, schemaOf("json", "{}"));
+  assertEquals(any.decode(Buffer.from("{}")), "{}");
 });

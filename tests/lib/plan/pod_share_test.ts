@@ -36,6 +36,12 @@ const ofRouters = [
   lineOf([inPod, inPod, { connector }]),
   lineOf([inPod, { function: { code: "SECRET", secrets: { a: "SECRET" } } }]),
   lineOf([inPod, { address: { url: "http://127.0.0.1:1", token: "SECRET" } }]),
+  lineOf([inPod, {
+    ...inPod,
+    autoParallelism: true,
+    config: { key: "${env:SECRET}" },
+    resolvesConfig: true,
+  }]),
   lineOf([], { buffer: connector }),
   lineOf([], { deadLetter: { connector } }),
 ];

@@ -11,10 +11,11 @@ function warningsOf(source: string, sink: string): readonly string[] {
 }
 
 Deno.test("a plan warns of a table that would get a row of a query twice", () => {
-  const cursor = "cursor: at, key: [id]";
+  const cursor = "cursor: id, key: [id]";
   for (const source of [cursor, "every: 1h"]) {
     assertMatch(warningsOf(source, "").join(), /"out" has no "on_conflict"/);
     assertEquals(warningsOf(source, "key: [id], on_conflict: update"), []);
+    assertEquals(warningsOf(source, "on_conflict: error"), []);
   }
   assertEquals(warningsOf(cursor, "replace: true"), []);
   assertEquals(warningsOf("key: [id]", ""), []);

@@ -1,11 +1,8 @@
-import { assertEquals, assertMatch } from "@std/assert";
-import {
-  secretFaults,
-  secretWarnings,
-} from "../../../lib/plan/secret_checks.ts";
+import { assertEquals } from "@std/assert";
+import { secretFaults } from "../../../lib/plan/secret_checks.ts";
 import { generated, logged, planFrom } from "../../fixtures/flow/plans.ts";
 
-Deno.test("a function's secret needs a reference, and a reference in its config gets a warning", () => {
+Deno.test("a function's secret needs a reference", () => {
   const plan = planFrom({
     in: generated,
     keep:
@@ -15,5 +12,4 @@ Deno.test("a function's secret needs a reference, and a reference in its config 
   assertEquals(secretFaults(plan).map(({ field }) => field), [
     'stages[1].function.secrets["a"]',
   ]);
-  assertMatch(secretWarnings(plan).join(), /config "c" as text.*"secrets"/);
 });

@@ -16,7 +16,7 @@ const withoutLine = [
   /\/(Register|Deregister|Heartbeat|JoinGroup|LeaveGroup)$/,
   /\/(CommitOffset|CommitGroupOffset|ReportWatermark|SaveCheckpoint)$/,
   // The work of routers and sidecars.
-  /^(StagePlacement|Founding|RaftTransport|PodServices|Sidecar\w+)\//,
+  /^(StagePlacement|LetterSpares|Founding|RaftTransport|PodServices|Sidecar\w+)\//,
   /\/(HoldOffset|NoteTurn|Keep|Propose|ReadIndex|RenewLeases)$/,
 ];
 

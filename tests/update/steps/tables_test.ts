@@ -164,6 +164,17 @@ testOrSkip(postgresMissing, "the steps for PostgreSQL", async (t) => {
     );
   });
 
+  await t.step("a sequence follows the ids of a plain copy", async () => {
+    await sql`create table taken (id serial primary key, pad text)`;
+    const rows = Array.from({ length: 30_000 }, (_, at) => `${at + 1},x\n`);
+    shop.write("in.csv", `id,pad\n${rows.join("")}`);
+    await shop.ends(0, `copy in.csv ${url} --table taken --append`);
+    assertEquals(
+      await query("insert into taken default values returning id"),
+      "30001",
+    );
+  });
+
   await t.step("a second load is refused after an outage too", async () => {
     await sql`create table loaded as select 1 as id`;
     const port = freePort();

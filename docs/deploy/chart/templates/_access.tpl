@@ -10,8 +10,8 @@
 Where the routers get their certificate: folder, secret, generated, own or disabled.
 
 TLS cannot be turned on pod by pod, so only a new release gets it unasked. `helm template` sees no cluster, and
-calls each rendering an installation. It cannot keep drawn tokens either, so with the user's tokens or with none,
-a release is new only if Helm sees their Secret.
+calls each rendering an installation. It cannot keep drawn tokens either, so with the user's tokens,
+a release is new only if Helm sees their Secret. Otherwise the values must decide.
 */}}
 {{- define "conveyor.tls" -}}
 {{- $tls := .Values.tls | default dict }}
@@ -25,7 +25,8 @@ a release is new only if Helm sees their Secret.
 {{- else if eq $tokens.mode "disabled" }}disabled
 {{- else if not $tokens.secret }}generated
 {{- else if (lookup "v1" "Secret" .Release.Namespace $tokens.secret) }}generated
-{{- else }}disabled
+{{- else }}
+  {{- fail (printf "Helm cannot read the Secret %s, so the chart cannot tell whether the release is new. For a new release, create that Secret before `helm install`, or set tls.secret, or set access.secret in place of tokens.secret. For a release that runs without TLS, set tls.mode: disabled" $tokens.secret) }}
 {{- end }}
 {{- end }}
 
@@ -42,5 +43,32 @@ a release is new only if Helm sees their Secret.
 {{- $sidecar := genSignedCert "conveyor-sidecar" $loopback (list "conveyor-sidecar" "localhost") 3650 $authority }}
 {{- range $key, $text := dict "ca.crt" $authority.Cert "tls.crt" $router.Cert "tls.key" $router.Key "sidecar.crt" $sidecar.Cert "sidecar.key" $sidecar.Key }}
   {{- $_ := set $.data $key (b64enc $text) }}
+{{- end }}
+{{- end }}
+
+{{/*
+How Prometheus reaches a router, or a sidecar if `isSidecar`. It dials the address of a pod, so it must expect a name
+of the certificate. Of the user's own certificates, the chart knows only a name of the one in tls.secret.
+*/}}
+{{- define "conveyor.scrapeTls" }}
+{{- $root := .root }}
+{{- $tls := include "conveyor.tls" $root }}
+{{- $name := ternary "conveyor-sidecar" "conveyor" .isSidecar }}
+{{- $authority := dict }}
+{{- if eq $tls "folder" }}
+  {{- $authority = dict "name" $root.Values.access.secret "key" "ca.pem" }}
+{{- else if eq $tls "generated" }}
+  {{- $authority = dict "name" (include "conveyor.certificatesSecret" $root) "key" "ca.crt" }}
+{{- else if and (eq $tls "secret") (not .isSidecar) }}
+  {{- $authority = dict "name" $root.Values.tls.secret "key" "ca.crt" }}
+  {{- $name = printf "%s-clients.%s.svc" (include "conveyor.name" $root) $root.Release.Namespace }}
+{{- end }}
+scheme: {{ ternary "http" "https" (eq $tls "disabled") }}
+{{- if $authority }}
+tlsConfig:
+  serverName: {{ $name }}
+  ca: { secret: {{ toJson $authority }} }
+{{- else if ne $tls "disabled" }}
+tlsConfig: { insecureSkipVerify: true }
 {{- end }}
 {{- end }}

@@ -4,6 +4,7 @@
 {{- $pipelines := include "conveyor.pipelinesConfigMap" . }}
 {{- $hasTokens := eq (include "conveyor.tokens" .) "secret" }}
 {{- $tlsSecret := get (dict "secret" (.Values.tls).secret "generated" (include "conveyor.certificatesSecret" .)) (include "conveyor.tls" .) }}
+{{- $scheme := ternary "HTTP" "HTTPS" (eq (include "conveyor.tls" .) "disabled") }}
 {{- $env := dict }}
 {{- include "conveyor.setVariables" (dict "root" . "env" $env) }}
 metadata:
@@ -44,15 +45,15 @@ spec:
         {{- end }}
       # At its start a router first verifies all of its files, for up to ten minutes here.
       startupProbe:
-        httpGet: { path: /healthz, port: http }
+        httpGet: { path: /healthz, port: http, scheme: {{ $scheme }} }
         periodSeconds: 2
         failureThreshold: 300
       livenessProbe:
-        httpGet: { path: /healthz, port: http }
+        httpGet: { path: /healthz, port: http, scheme: {{ $scheme }} }
         timeoutSeconds: 5
         failureThreshold: 6
       readinessProbe:
-        httpGet: { path: /readyz, port: http }
+        httpGet: { path: /readyz, port: http, scheme: {{ $scheme }} }
         periodSeconds: 2
         timeoutSeconds: 2
       volumeMounts:

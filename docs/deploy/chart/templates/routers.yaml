@@ -1,4 +1,3 @@
-{{- include "conveyor.check" . }}
 {{- $name := include "conveyor.name" . }}
 {{- $pipelines := include "conveyor.pipelinesConfigMap" . }}
 {{- /* The number that `kubectl scale` or the autoscaler has set. `helm template` sees none. */}}

@@ -1,3 +1,5 @@
+{{- /* Helm renders this file before the routers, and a wrong value explains more than the errors below. */}}
+{{- include "conveyor.check" . }}
 {{- $app := include "conveyor.name" . }}
 {{- $certificates := dict }}
 {{- if eq (include "conveyor.tls" .) "generated" }}

@@ -12,6 +12,7 @@ import { MalformedChange } from "../../../mirror/changes/rows.ts";
 import { mirrorStop, startOver } from "../../../mirror/stops.ts";
 import { frameBytes, framed } from "../../../connector/schemas/framing.ts";
 import { Registry } from "../../../connector/schemas/registry.ts";
+import { changesData } from "../../../connector/schemas/rules.ts";
 import { checkWriteRules } from "../../../connector/schemas/subjects.ts";
 import type { SinkOptions } from "../definition.ts";
 import { kafkaMirrorSchemasAtOnce } from "../limits.ts";
@@ -115,7 +116,7 @@ export class AvroMessages {
       const schema = { type: "avro", text, references: new Map() } as const;
       const type = typeOfText(text);
       const { id, rules } = await this.#registry.register(subject, schema);
-      checkWriteRules(subject, rules);
+      checkWriteRules(subject, rules.filter(changesData));
       known.set(
         text,
         framed(id, (json, out) => writeAvro(type, exactJson(json), out)),

@@ -17,10 +17,7 @@ import type {
   TableName,
 } from "../../../connector/contract.ts";
 import { digest } from "../../../connector/digest.ts";
-import {
-  type KeyUpdateWarning,
-  keyUpdateWarning,
-} from "../../../connector/source/key_updates.ts";
+import { keyUpdateFields } from "../../../connector/source/key_updates.ts";
 import { sourceKey } from "../../../connector/source/source_key.ts";
 import { Bytes, DamagedBinlog } from "../binlog/bytes.ts";
 import { writeJson } from "../binlog/json_value.ts";
@@ -57,13 +54,11 @@ export class ChangeRecords {
   /** The bytes of `#keyHead` that all transactions share. */
   readonly #stageBytes: number;
   readonly #changed: ChangedValues;
-  readonly #warnOfKey: KeyUpdateWarning;
 
   constructor(stage: StageContext, observer?: ChangeObserver) {
     this.#observer = observer;
     this.#stageBytes = this.#keyHead.raw(sourceKey(stage, "0/mysql:")).length;
     this.#changed = new ChangedValues(stage);
-    this.#warnOfKey = keyUpdateWarning(stage);
   }
 
   get isFull(): boolean {
@@ -124,7 +119,9 @@ export class ChangeRecords {
       );
     }
     if (op === "update" && hasChanged(rows.view, keyColumns, before, after)) {
-      this.#warnOfKey(table);
+      const write = (out: ByteWriter, cells: Cells) =>
+        this.#write(out, table, keyColumns, rows, cells);
+      this.#batch.fields.raw(keyUpdateFields(before, after, write));
     }
     const watcher = this.#observer?.keyWatcher(table);
     if (watcher) {

@@ -14,10 +14,7 @@ import type {
   ReadRecords,
   StageContext,
 } from "../../../connector/contract.ts";
-import {
-  type KeyUpdateWarning,
-  keyUpdateWarning,
-} from "../../../connector/source/key_updates.ts";
+import { keyUpdateFields } from "../../../connector/source/key_updates.ts";
 import { sourceKey } from "../../../connector/source/source_key.ts";
 import { postgresEventBytes, postgresEventRecords } from "../limits.ts";
 import { hasValues, PartitionIdentities } from "./partition_identities.ts";
@@ -113,7 +110,6 @@ export class ChangeRecords {
   readonly #origin: string;
   readonly #keyHead: DataView;
   readonly #primaryKeys: PrimaryKeys;
-  readonly #warnOfKey: KeyUpdateWarning;
   /** The server describes each table before its first change. */
   readonly #relations = new Map<number, Table>();
   /** Outlives the descriptions of a table, which the server repeats for each new partition. */
@@ -145,7 +141,6 @@ export class ChangeRecords {
     this.#origin = origin;
     this.#keyHead = viewOf(sourceKey(stage, `0/${origin}@`));
     this.#primaryKeys = primaryKeys;
-    this.#warnOfKey = keyUpdateWarning(stage);
     advance(this.#returned, start);
   }
 
@@ -329,7 +324,6 @@ export class ChangeRecords {
     for (let i = 0; i < after.length; i++) {
       if (after[i] === notSent) after[i] = before[i]!;
     }
-    if (hasChanged(view, key, before, after)) this.#warnOfKey(relation);
     this.#record(view, relation, relation.update, before, after);
   }
 
@@ -358,6 +352,11 @@ export class ChangeRecords {
     const entry = append(fields, head.type).open(0x2a);
     const value = append(fields, lsnName).open(0x12);
     writeCommitLsn(fields, position).close(value).close(entry);
+    if (before && after && hasChanged(view, keyColumns, before, after)) {
+      const write = (out: ByteWriter, row: Tuple) =>
+        writeRow(out, view, keyColumns, row);
+      fields.raw(keyUpdateFields(before, after, write));
+    }
     observer?.finish(batch, view, after);
     if (after) this.rows?.note(batch, view, relation, after, this.#xid);
     batch.eventTime(this.#seconds, this.#nanos);

@@ -7,11 +7,13 @@ import type {
   TableName,
 } from "../../../connector/contract.ts";
 import { hasWildcard } from "../../../connector/names/table_patterns.ts";
+import { listed } from "../../../mirror/name_list.ts";
 import { checkCopy } from "../backfill/copy_check.ts";
 import { databaseIdOf, misfit, type Sql, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { postgresCheckSearchMs } from "../limits.ts";
 import { byIndex, jsonParameter } from "./catalog_query.ts";
+import type { PublicationPlan } from "./publication.ts";
 import { inspect, type Inspection } from "./slot.ts";
 
 interface Server {
@@ -34,6 +36,8 @@ export async function checkSource(
   const inspection = await inspect(sql, options, stage);
   const { slot, plan, encoding } = inspection;
   for (const fault of [...plan.refusals, ...plan.hazards]) throw misfit(fault);
+  // A mirror copies a table when it is mended. A running source goes on, and has a problem for these tables.
+  if (!slot && !options.existing_rows) refuseLeftOut(plan);
   const server = (await sql<Server[]>`
     select has_database_privilege(current_database(), 'create') as "mayCreate",
       exists(
@@ -78,6 +82,18 @@ export async function checkSource(
     `The server has no limit for the WAL of slot "${name}", so its disk can fill while the pipeline is disabled or blocked. ` +
       "Watch conveyor_source_lag, and set max_slot_wal_keep_size to what the disk can spare. Beyond that size, changes are lost",
   ].filter((each) => typeof each === "string");
+}
+
+function refuseLeftOut({ leftOut = new Map() }: PublicationPlan): void {
+  const [first, ...others] = leftOut.keys();
+  if (first === undefined) return;
+  const more = others.length > 0
+    ? ` Further tables that cannot be read: ${listed(others)}.`
+    : "";
+  throw misfit(
+    `Cannot read changes of table ${first}: ${leftOut.get(first)}.${more} ` +
+      'If you do not need a table, name it in "exclude"',
+  );
 }
 
 /** The encodings in which each valid text has a form in UTF-8. */

@@ -17,8 +17,10 @@ import {
   copyObstacle,
   describeTables,
   publishObstacle,
+  type SourceTable,
   type TableTree,
   tableWarnings,
+  unloggedPartitions,
   writeHazard,
 } from "./source_tables.ts";
 
@@ -54,7 +56,7 @@ export interface PublicationPlan {
   readonly tables: readonly string[] | undefined;
   /** The tables that the statements add. */
   readonly added: readonly string[];
-  /** Why tables that a pattern matches are not published, by their names. */
+  /** Why matching tables, child tables and partitions are not read, by their names. */
   readonly leftOut?: ReadonlyMap<string, string>;
   /** Why tables of `tables` cannot be published. */
   readonly refusals: readonly string[];
@@ -148,7 +150,7 @@ export async function planPublication(
     named,
     matched.flatMap((id) => trees.get(id) ?? []),
     published,
-    { sendsGenerated, copies: options.existing_rows },
+    { sendsGenerated, copies: options.existing_rows, isExcluded },
   );
   // A table that is missing may have been renamed, and its changes still arrive.
   const tables = findings.refusals.length > 0
@@ -167,11 +169,17 @@ export async function planPublication(
   };
 }
 
+interface Choice {
+  readonly sendsGenerated: boolean;
+  readonly copies: boolean;
+  readonly isExcluded: (schema: string, name: string) => boolean;
+}
+
 function chooseTables(
   named: ReadonlyMap<string, TableTree | undefined>,
   matched: readonly TableTree[],
   published: ReadonlySet<string>,
-  { sendsGenerated, copies }: { sendsGenerated: boolean; copies: boolean },
+  { sendsGenerated, copies, isExcluded }: Choice,
 ): Pick<PublicationPlan, "leftOut" | "refusals" | "hazards" | "warnings"> & {
   readonly wanted: ReadonlySet<string>;
 } {
@@ -179,6 +187,14 @@ function chooseTables(
   const refusals: string[] = [];
   const hazards: string[] = [];
   const warnings: string[] = [];
+  const leftOut = new Map<string, string>();
+  const leave = ({ name, parts }: SourceTable, reason: string | undefined) => {
+    if (!reason || isExcluded(...parts)) return;
+    leftOut.set(name, reason);
+    warnings.push(
+      `Table ${name} is left out: ${reason}. To end this warning, name it in "exclude"`,
+    );
+  };
   /** Returns the reason if the table stays out. */
   const choose = (table: TableTree, mayLeave = false): string | undefined => {
     const hazard = hazardOf(table);
@@ -189,6 +205,7 @@ function chooseTables(
     if (reason && !published.has(table.name)) return reason;
     if (hazard) hazards.push(`Table ${table.name} is published, but ${hazard}`);
     wanted.add(table.name);
+    for (const it of unloggedPartitions(table)) leave(it, publishObstacle(it));
     warnings.push(...tableWarnings(table, sendsGenerated ? table.stored : []));
     if (!table.hasRows && table.primaryKey.length === 0) {
       warnings.push(
@@ -209,21 +226,11 @@ function chooseTables(
       continue;
     }
     for (const child of table.children) {
-      const reason = choose({ ...child, partitions: [], children: [] });
-      if (!reason) continue;
-      warnings.push(
-        `Changes of ${child.name}, a child table of ${table.name}, are not read: ${reason}`,
-      );
+      leave(child, choose({ ...child, partitions: [], children: [] }));
     }
   }
-  const leftOut = new Map<string, string>();
   for (const table of matched) {
-    const reason = !wanted.has(table.name) && choose(table, true);
-    if (!reason) continue;
-    leftOut.set(table.name, reason);
-    warnings.push(
-      `Table ${table.name} is left out: ${reason}. To end this warning, name it in "exclude"`,
-    );
+    if (!wanted.has(table.name)) leave(table, choose(table, true));
   }
   warnings.push(
     ...partitionWarnings([...named.values(), ...matched], wanted),
@@ -311,7 +318,12 @@ async function usersPlan(
     return table.children.filter(({ name }) => !tables.has(name)).map((child) =>
       `Changes of ${child.name}, a child table of ${table.name}, are not read: ` +
       `add it to publication ${quote(name)}`
-    ).concat(tableWarnings(table, sendsGenerated && columns || []));
+    ).concat(
+      unloggedPartitions(table).map(({ name }) =>
+        `Changes of partition ${name} are not read: it is unlogged or foreign`
+      ),
+      tableWarnings(table, sendsGenerated && columns || []),
+    );
   });
   if (omitted.length > 0) {
     warnings.unshift(

@@ -213,7 +213,7 @@ export function removeSlot(
     await sql`set default_transaction_read_only = off`;
     const owner = await otherOwner(sql, slot, stage.pipelineId);
     if (owner !== undefined) {
-      return `Replication slot "${slot}" stays, because it belongs to Conveyor pipeline "${owner}"`;
+      return `Replication slot "${slot}" stays, because it belongs to another pipeline`;
     }
     const [found] = await sql`
       select from pg_replication_slots

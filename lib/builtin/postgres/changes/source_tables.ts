@@ -9,6 +9,8 @@ import { byIndex, jsonParameter } from "./catalog_query.ts";
 export interface SourceTable {
   /** Quoted for SQL by the server. */
   readonly name: string;
+  /** The schema and the name, without quotes. */
+  readonly parts: readonly [schema: string, name: string];
   /** False for a partitioned table, whose rows are in its partitions. */
   readonly hasRows: boolean;
   /** False for unlogged and foreign tables. */
@@ -55,6 +57,7 @@ export async function describeTables(
       union select root, inhrelid from tree join pg_inherits on inhparent = id
     )
     select root::bigint::float8, id::bigint::float8, id::regclass::text as name,
+      json_build_array((select nspname from pg_namespace n where n.oid = relnamespace), relname) as parts,
       relispartition as "isPartition", relkind <> 'p' as "hasRows",
       relkind <> 'f' and relpersistence = 'p' as "writesWal",
       pg_has_role(relowner, 'usage') as "isOwned", relreplident = 'f' as "hasFullIdentity",
@@ -176,16 +179,17 @@ export function publishObstacle(table: SourceTable): string | undefined {
   return undefined;
 }
 
+/** The partitions whose changes no publication sends. */
+export function unloggedPartitions(table: TableTree): readonly SourceTable[] {
+  return table.partitions.filter(({ writesWal }) => !writesWal);
+}
+
 /** Names what the records of a published table lack. `sent` has the generated columns that arrive. */
 export function tableWarnings(
   { name, stored, virtual, partitions }: TableTree,
   sent: readonly string[],
 ): string[] {
-  const warnings = partitions.filter(({ writesWal }) => !writesWal).map((
-    partition,
-  ) =>
-    `Changes of partition ${partition.name} are not read: it is unlogged or foreign`
-  );
+  const warnings: string[] = [];
   const unsent = [...stored, ...virtual].filter((each) => !sent.includes(each));
   if (unsent.length > 0) {
     warnings.push(

@@ -3,6 +3,7 @@
  * of old keys. Each write removes its key there. So the keys that are left at the end of the copy are those
  * of the rows that the source no longer has.
  */
+import { claimWords } from "../../../mirror/claim_words.ts";
 import type {
   RowSet,
   SourceColumn,
@@ -67,13 +68,16 @@ export class PostgresCopy implements TableCopy {
       isClaimedBy(place, this.#target.session.name);
   }
 
+  get claimedBy(): string | undefined {
+    return this.#place.claim?.mirror;
+  }
+
   get otherOwner(): string | undefined {
     const place = this.#place, { claim, source } = place;
-    if (!claim || isClaimedBy(place, this.#target.session.name)) {
-      return undefined;
-    }
+    const own = this.#target.session.name;
+    if (!claim || isClaimedBy(place, own)) return undefined;
     return `Cannot mirror table ${tableLabel(source)} to ${claim.target}: ` +
-      `stage ${claim.mirror} keeps the copy of ${claim.source} there. ` +
+      `${claimWords(own, claim.mirror, claim.source)} there. ` +
       'Change the option "table". If that copy has ended, run at the target: ' +
       `delete from conveyor.mirror_tables where id = ${claim.id}`;
   }

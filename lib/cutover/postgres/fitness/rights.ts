@@ -16,7 +16,7 @@ import { type Login, type Scene, type Thing, unwaived } from "./types.ts";
 
 export interface Access {
   /** What the switch runs. */
-  readonly gifts: readonly Required<Omit<Obstacle, "reason">>[];
+  readonly gifts: readonly Required<Pick<Obstacle, "object" | "statement">>[];
   readonly obstacles: readonly Obstacle[];
   readonly warnings: readonly string[];
 }

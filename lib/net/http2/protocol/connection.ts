@@ -207,6 +207,17 @@ export class Connection {
     this.#end(stream, code, fault);
   }
 
+  /** Answers a call that never opens with RESOURCE_EXHAUSTED. A bare reset would not tell its client why. */
+  refuseId(id: number, reason: string): void {
+    this.#sendHeaders({ id }, {
+      ":status": 200,
+      "content-type": "application/grpc",
+      "grpc-status": "8",
+      "grpc-message": reason,
+    }, true);
+    this.resetId(id, errorCodes.noError);
+  }
+
   /** Resets a stream that is not open. */
   resetId(id: number, code: number): void {
     this.sender.frames.number(frameTypes.rstStream, id, code);
@@ -292,7 +303,7 @@ export class Connection {
   }
 
   #sendHeaders(
-    stream: StreamState,
+    stream: Pick<StreamState, "id">,
     headers: SentHeaders,
     isEnd: boolean,
   ): void {

@@ -358,7 +358,9 @@ export class Receiver implements FrameSink {
     }
     connection.limits.countAnswer();
     if (stream) connection.reset(stream, fault.code, fault);
-    else connection.resetId(streamId, fault.code);
+    else if (connection.isServer && fault.code === errorCodes.enhanceYourCalm) {
+      connection.refuseId(streamId, fault.message);
+    } else connection.resetId(streamId, fault.code);
   }
 }
 

@@ -50,6 +50,8 @@ export class AckTracker implements EntryOwner {
   settled = 0;
   /** Number of open batches of repairs. */
   repairs = 0;
+  /** Number of open batches that are `rewound`. */
+  rewinds = 0;
   readonly watched: WatchedRecords = new WatchedRecords();
   readonly receipts: Receipts = new Receipts();
   readonly #budget: Budget;
@@ -106,6 +108,7 @@ export class AckTracker implements EntryOwner {
     this.#batches[batch.number] = batch;
     if (batch.sender.fence) this.#fenced++;
     if (batch.sender.repair) this.repairs++;
+    if (batch.rewound) this.rewinds++;
   }
 
   /** The slot that `take` or `join` uses next. */
@@ -149,6 +152,10 @@ export class AckTracker implements EntryOwner {
   accountOf(slot: number): SourceAccount {
     return this.#windowOf[slot]?.account ??
       this.#batches[this.#batchOf[slot]!]!.account!;
+  }
+
+  rewoundOf(slot: number): InboundBatch["rewound"] {
+    return this.#batches[this.#batchOf[slot]!]!.rewound;
   }
 
   senderOf(slot: number): BatchSender {
@@ -343,6 +350,7 @@ export class AckTracker implements EntryOwner {
       this.#batches[batch.number] = undefined;
       if (batch.sender.fence) this.#fenced--;
       if (batch.sender.repair) this.repairs--;
+      if (batch.rewound) this.rewinds--;
       this.#freeNumbers.push(batch.number);
       this.receipts.forget(batch);
       batch.close();

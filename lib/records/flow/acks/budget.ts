@@ -31,6 +31,8 @@ export interface BudgetLimits {
   readonly recordsMax: number;
   /** Bytes of these records, and of the records that transforms made of them. */
   readonly bytesMax: number;
+  /** A larger record is rejected. At most `bytesMax`. */
+  readonly recordBytesMax: number;
   /** Unsettled records of one source, and the bytes of its batches. */
   readonly sourceRecordsMax: number;
   readonly sourceBytesMax: number;

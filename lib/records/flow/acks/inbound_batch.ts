@@ -30,6 +30,14 @@ export interface Repair {
   readonly stages: readonly string[] | undefined;
 }
 
+/** Marks settled records that a reset reads again. */
+export interface Rewound {
+  /** Differs for each reset of a source. */
+  readonly id: number;
+  /** The ids of the only sinks that get the records. Undefined for all sinks. */
+  readonly sinks: readonly string[] | undefined;
+}
+
 export interface BatchSender {
   /** True if the sender no longer gets acks. */
   readonly closed: boolean;
@@ -68,7 +76,7 @@ export interface FreshRanges {
 
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival` and `checksums`. */
+/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums` and `rewound`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -94,6 +102,7 @@ export class InboundBatch {
   arrival: Arrival | undefined;
   /** "computed" for a producer without `replays`. Records that enter at a stage bring the checksums of their source records. */
   checksums: "computed" | Uint32Array | undefined;
+  rewound: Rewound | undefined;
   readonly #memory: BatchMemory;
   readonly #lineage: number | Float64Array;
   /** The account of the bytes, if records were accepted. */

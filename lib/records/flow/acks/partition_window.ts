@@ -13,6 +13,7 @@ import type { SourceAccount } from "./budget.ts";
 import type { Producer } from "../flow_context.ts";
 import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "./refused_records.ts";
+import { SeenNumbers } from "./seen_numbers.ts";
 
 /** A new record. It is in flight now. */
 export const newRecord = 0;
@@ -53,6 +54,7 @@ export class PartitionWindow {
   resumesAt = 0n;
   /** The entry of the latest new record. */
   entry = 0;
+  readonly seen: SeenNumbers = new SeenNumbers();
   readonly #owner: EntryOwner;
   // A ring of entries in rising order of their sequence numbers. Entries are counted from head to tail. The count can
   // be negative or modulo 2^32. Its lowest bits, under the mask, are the place in the ring.
@@ -112,6 +114,7 @@ export class PartitionWindow {
 
   /** Adds a record, in `slot` if it is new. Returns `newRecord`, `settledRecord`, or the slot of its copy in flight. */
   admit(low: number, high: number, slot: number): number {
+    this.seen.add(low, high);
     const tail = this.#tail;
     const last = tail - 1 & this.#mask;
     if (
@@ -128,6 +131,7 @@ export class PartitionWindow {
 
   /** Adds a new record although its number is settled. Result as for `admit`. */
   admitAgain(low: number, high: number, slot: number): number {
+    this.seen.add(low, high);
     return this.#admitEarlier(low, high, slot, true);
   }
 

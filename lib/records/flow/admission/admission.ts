@@ -2,6 +2,9 @@
  * Decides for each record of a batch whether it is accepted. A new record is accepted if its source has credit and
  * there is room. A copy of a record in flight shares its ack. A settled record is a duplicate. All other records are
  * rejected with a reason.
+ *
+ * A producer without `replays` can tell a duplicate from a used number only by the answer to its first attempt. If it
+ * has lost that answer, a record is a duplicate only if no other producer can have settled its number.
  */
 import type { AckTracker } from "../acks/ack_tracker.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
@@ -14,9 +17,11 @@ import type { SequenceRange } from "../acks/refused_records.ts";
 import { isLasting, notText, Rejection } from "../acks/rejection.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
 import type { BadTexts } from "../../../../proto/bad_texts.ts";
+import type { RecordRange } from "../../../../proto/messages/common.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import type { Records } from "../record_buffer.ts";
 import type { Pipelines, SourceEntry } from "../pipelines/pipelines.ts";
+import { isOversized } from "./large_batches.ts";
 import type { Source, Sources } from "./sources.ts";
 
 /** The accepted records of one source in a batch. */
@@ -46,6 +51,8 @@ export interface AdmissionInputs {
   readonly rivals: ReadonlySet<Producer> | undefined;
   /** False if threads may push fresh events in any order, so that a low number proves no repeat. */
   readonly areFreshInOrder: boolean;
+  /** As in ProducerTraits. */
+  readonly unanswered: readonly RecordRange[];
 }
 
 /** What the router can accept from one source of the batch. */
@@ -86,7 +93,7 @@ export function admit(
       sourceId = sourceIds[place]!;
       allowance = allowances.get(sourceId);
       if (allowance === undefined) {
-        allowance = allowanceOf(inputs, sourceId, count);
+        allowance = allowanceOf(inputs, sourceId, batch);
         allowances.set(sourceId, allowance);
       }
     }
@@ -105,7 +112,7 @@ export function admit(
     }
     const low = sequenceLows[place]!, high = sequenceHighs[place]!;
     let found = window.admit(low, high, tracker.nextSlot);
-    if (found === settledRecord && window.isFresh && !inputs.areFreshInOrder) {
+    if (found === settledRecord && mayBeNew(inputs, window, batch, place)) {
       found = window.admitAgain(low, high, tracker.nextSlot);
     }
     if (found === newRecord) {
@@ -120,6 +127,21 @@ export function admit(
     } else known(inputs, allowance!, window, found, batch, place);
   }
   return admittedOf(inputs, allowances, batch, slots);
+}
+
+/** True if a settled number does not prove that the record is a repeat. */
+function mayBeNew(
+  { areFreshInOrder, unanswered }: AdmissionInputs,
+  window: PartitionWindow,
+  { ids }: InboundBatch,
+  place: number,
+): boolean {
+  if (window.isFresh) return !areFreshInOrder;
+  const range = unanswered.find((it) => it.partition === window.partition);
+  if (range === undefined) return false;
+  const sequence = ids.sequence(place);
+  return sequence >= range.first && sequence <= range.last &&
+    sequence < window.ownFrom;
 }
 
 function admittedOf(
@@ -151,7 +173,7 @@ function admittedOf(
 function allowanceOf(
   inputs: AdmissionInputs,
   sourceId: string,
-  count: number,
+  { view, count }: InboundBatch,
 ): Allowance {
   const { context: { budget }, sources, pipelines, pipelineId, bytes } = inputs;
   const isForeign = inputs.pulledFrom !== undefined &&
@@ -167,7 +189,7 @@ function allowanceOf(
   else if (isForeign) refusal = Rejection.ForeignSource;
   else if (source === undefined) refusal = Rejection.TooManyPartitions;
   else if (entries.length === 0) refusal = Rejection.NoPipeline;
-  else if (bytes > budget.bounds.bytesMax) {
+  else if (isOversized(budget.bounds, view, bytes)) {
     refusal = count === 1 ? Rejection.RecordTooLarge : Rejection.TooLarge;
   } else if (!budget.fits(source.account, bytes)) refusal = Rejection.NoRoom;
   const room = source === undefined || refusal !== Rejection.None
@@ -179,12 +201,16 @@ function allowanceOf(
 /** Refuses a record. If it can be sent again, it holds back the offset. */
 function refuse(
   inputs: AdmissionInputs,
-  { refusal, room }: Allowance,
+  { source, refusal, room }: Allowance,
   window: PartitionWindow | undefined,
   batch: InboundBatch,
   place: number,
 ): void {
-  const { context: { tracker }, credit } = inputs;
+  const { context: { tracker, counters }, pipelines, credit } = inputs;
+  // A stale batch has the same reason, although a pipeline may take its source.
+  const isUntaken = refusal === Rejection.NoPipeline &&
+    pipelines.entriesFor(source!).length === 0;
+  if (isUntaken) counters.untaken.add(source!.sourceId, 1);
   let reason = refusal;
   if (window === undefined) reason ||= Rejection.TooManyPartitions;
   else if (isOfRival(inputs, window, batch, place)) {

@@ -1,8 +1,9 @@
-/** Finds the sources that wait for room which other sources hold, and the pipelines that hold it. */
+/** Finds the sources that wait for others, and the pipelines that hold their room or their records. */
 import { turnedAwayMs } from "../../limits.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines, SourceEntry } from "../pipelines/pipelines.ts";
+import { type SharedWaits, sharedWaitsIn } from "./shared_waits.ts";
 import type { SourceSession } from "./source_session.ts";
 import type { Source, Sources } from "./sources.ts";
 
@@ -24,8 +25,15 @@ export class Crowding {
   /** The latest batch of each source that could not wait, or whose stream ended meanwhile. Its client sends it again. */
   readonly #turnedAway: Map<Source, TurnedAway> = new Map();
 
+  #sharedWaits: SharedWaits = new Map();
+
   constructor(parts: CrowdingParts) {
     this.#parts = parts;
+  }
+
+  /** As of the last look. */
+  get sharedWaits(): SharedWaits {
+    return this.#sharedWaits;
   }
 
   /** True if the room will soon be too short for further sources. */
@@ -69,8 +77,15 @@ export class Crowding {
     this.#turnedAway.set(source, { bytes, untilMs });
   }
 
+  /** Called periodically. */
+  look(): void {
+    const { sources, pipelines } = this.#parts;
+    this.#sharedWaits = sharedWaitsIn(sources, pipelines);
+    this.#forgetTurnedAway();
+  }
+
   /** Forgets a batch if it would have room now, or if its client has not sent it again. */
-  forgetTurnedAway(): void {
+  #forgetTurnedAway(): void {
     const { budget, ports: { clock } } = this.#parts.context;
     for (const [source, { bytes, untilMs }] of this.#turnedAway) {
       const waits = clock.monotonicMs() < untilMs &&

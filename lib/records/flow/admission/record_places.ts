@@ -67,7 +67,7 @@ function inStages(
   });
 }
 
-/** A window also knows the records that settled above its offset. */
+/** A number below the offset counts as settled only if a record had it. */
 function inWindows(
   { sourceId, partition, sequenceNumber }: RecordName,
   { sources, pipelines }: SessionHost,
@@ -80,8 +80,9 @@ function inWindows(
     if (window?.refused?.has(sequenceNumber)) {
       return [{ state: RecordState.Refused, pipelineId }];
     }
-    const isSettled = window?.slotOf(low, high) === settledRecord ||
-      sequenceNumber <= (window?.offset ?? -1n);
+    if (!window?.seen.has(low, high)) return [];
+    const isSettled = window.slotOf(low, high) === settledRecord ||
+      sequenceNumber <= (window.offset ?? -1n);
     return isSettled ? [{ state: RecordState.Settled, pipelineId }] : [];
   });
 }

@@ -18,6 +18,7 @@ import { noChecksum } from "../../../base/content_checksum.ts";
 import type { FlowContext, ReplayHistory } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
+import type { LetterCause } from "../replay_errors.ts";
 import type { StageEntry } from "./stage_entry.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
@@ -43,6 +44,10 @@ export interface Replay {
   readonly goal?: string;
   /** The record skips these stages. */
   readonly sentOn?: SentOn;
+  /** As in `FailedRecord`. */
+  readonly onlySinks?: readonly string[];
+  /** Why it is a dead letter. */
+  readonly cause?: LetterCause;
   readonly attempts: number;
   /** In ms since the epoch. */
   readonly firstFailureMs: number;
@@ -144,7 +149,7 @@ export class Replayer {
     const { views, isDraining } = this.#context;
     if (isDraining) return stopping("replay dead letter");
     const run = this.#pipelines.get(replay.pipelineId);
-    if (run === undefined) return gone(replay);
+    if (run === undefined) return gone(replay.pipelineId);
     const view = views.records.take();
     try {
       view.reset(replay.record).addRecord();
@@ -156,7 +161,7 @@ export class Replayer {
       ? sourceStageOf(run, view.ids.firstSourceId)
       : stageOf(run, replay.stageId);
     views.records.give(view);
-    if (stage === undefined) return gone(replay);
+    if (stage === undefined) return removed(replay);
     const { id, kind } = run.pipeline.stages[stage]!;
     if (reachesMirror(run, stage, replay)) return beforeMirror(id);
     const hasPassed = replay.isUnrouted === true && kind === "transform";
@@ -220,7 +225,16 @@ export class Replayer {
 }
 
 function runningOf(
-  { letterId, attempts, firstFailureMs, sourceRecord, goal, sentOn }: Replay,
+  {
+    letterId,
+    attempts,
+    firstFailureMs,
+    sourceRecord,
+    goal,
+    sentOn,
+    onlySinks,
+    cause,
+  }: Replay,
   { run, stage, hasPassed }: Start,
   resolve: Running["resolve"],
 ): Running {
@@ -231,6 +245,8 @@ function runningOf(
     sourceRecord,
     goal,
     sentOn,
+    onlySinks,
+    cause,
     failure: undefined,
     run,
     stage,
@@ -267,13 +283,20 @@ function stageOf(
   return pipeline.stages.find(({ id }) => id === stageId)?.index;
 }
 
-function gone({ pipelineId, stageId }: Replay): ConveyorError {
-  const what = stageId === undefined
-    ? `pipeline ${quote(pipelineId)}`
-    : `stage ${quote(stageId)} of pipeline ${quote(pipelineId)}`;
+function gone(pipelineId: string): ConveyorError {
   return new ConveyorError(
     Code.NotFound,
-    `Cannot replay dead letter: no ${what} is enabled`,
+    `Cannot replay dead letter: no pipeline ${quote(pipelineId)} is enabled`,
+  );
+}
+
+function removed({ pipelineId, stageId }: Replay): ConveyorError {
+  if (stageId === undefined) return gone(pipelineId);
+  return new ConveyorError(
+    Code.NotFound,
+    `Cannot replay dead letter: pipeline ${quote(pipelineId)} has no stage ${
+      quote(stageId)
+    } any more. Replay it with --from-source, which sends the source's record through all stages`,
   );
 }
 

@@ -5,6 +5,8 @@ import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
 
 /** Gets the messages for a source. The functions must not throw or call `accept`. */
 export interface SourceListener {
+  /** For the batch that a pulled source passes to `accept` now. Such a batch never waits in the session. */
+  readonly rewound?: InboundBatch["rewound"];
   /**
    * Reports the outcome of the records in `batch.fresh`, up to `freshCount`. The batch is valid during the call. If
    * `held` is given, the records were refused, and the source must get the answer only if `held` resolves with true.

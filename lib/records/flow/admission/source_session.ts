@@ -34,11 +34,7 @@ import { countOutcomes } from "./outcome_counts.ts";
 import { arrivalOf } from "./settlement_latency.ts";
 import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
 import { StreamCredit } from "./stream_credit.ts";
-import {
-  readBatch,
-  type WaitingBatch,
-  WaitingBatches,
-} from "./waiting_batches.ts";
+import { type WaitingBatch, WaitingBatches } from "./waiting_batches.ts";
 import type { Crowding } from "./crowding.ts";
 import { leavesPartition } from "./partition_starts.ts";
 import { NextBatch } from "./next_batch.ts";
@@ -234,8 +230,7 @@ export class SourceSession implements BatchSender {
    */
   accept(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (!this.#isOpenFor(bytes)) return;
-    const view = this.#host.context.views.records.take();
-    const badTexts = readBatch(view, bytes, start, end);
+    const { view, badTexts } = this.#batches.read(bytes, start, end);
     this.#listener.requireSources?.(view.ids);
     if (view.count === 0) {
       this.awaitsAcks(awaitedAcksIn(bytes.subarray(start, end)));
@@ -307,15 +302,15 @@ export class SourceSession implements BatchSender {
   #take(waiting: WaitingBatch): void {
     const { view, badTexts, bytes, credit, rivals, arrivedMs } = waiting;
     const { context, sources, pipelines, pipelineId } = this.#host;
-    const { tracker } = context;
     const nowMs = context.ports.clock.nowMs();
     setIngestionTime(view, nowMs, badTexts);
     const isPushed = this.#pulledFrom === undefined;
     const { replays, freshPartition, findsNumbers = false } = this.traits;
     const batch = new InboundBatch(this, view, context);
+    batch.rewound = this.#listener.rewound;
     if (isPushed && !replays) batch.checksums = "computed";
     this.#hasOffsets ||= isPushed && leavesPartition(view.ids, freshPartition);
-    tracker.register(batch);
+    context.tracker.register(batch);
     if (this.fence) this.fence.records += batch.count;
     const slots = new Uint32Array(batch.count);
     this.#takesStale = this.#order?.isStale(batch.ids) === true;
@@ -332,6 +327,7 @@ export class SourceSession implements BatchSender {
         badTexts,
         rivals,
         areFreshInOrder: findsNumbers,
+        unanswered: this.traits.unanswered ?? [],
       },
       batch,
       slots,
@@ -359,7 +355,7 @@ export class SourceSession implements BatchSender {
       // Copies of records in flight keep their batch too.
       batch.countBytes(this.#source.account, bytes);
     }
-    if (batch.count === 0) tracker.queueAcks(batch);
+    if (batch.count === 0) context.tracker.queueAcks(batch);
     context.flushAcks();
     this.#takesStale = false;
   }

@@ -9,11 +9,19 @@ import { PartitionWindow } from "../acks/partition_window.ts";
 import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "../acks/refused_records.ts";
 import { progressName } from "./progress_name.ts";
-import { freshPartitionKeptMs, housekeepingMs } from "../../limits.ts";
+import {
+  freshPartitionKeptMs,
+  housekeepingMs,
+  partitionReserveShare,
+} from "../../limits.ts";
 import type { CreditResponse } from "../../../../proto/messages/source.ts";
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
-import type { SourceEntry, TakenSource } from "../pipelines/pipelines.ts";
+import type {
+  Pipelines,
+  SourceEntry,
+  TakenSource,
+} from "../pipelines/pipelines.ts";
 import { partitionStarts } from "./partition_starts.ts";
 
 /** Partitions below this number are stored in an array. */
@@ -30,6 +38,8 @@ export class Source implements TakenSource {
   entriesVersion = -1;
   /** The stream that has pushed the latest batch since the last reset. */
   pusher: Producer | undefined;
+  /** Number of tracked partitions. */
+  partitions = 0;
   readonly dense: (PartitionWindow | undefined)[] = [];
   readonly sparse: Map<number, PartitionWindow> = new Map();
 
@@ -50,6 +60,7 @@ export type UsedNumbers = Pick<CreditResponse, "lastNumber" | "ownFrom">;
 
 export class Sources {
   readonly #context: FlowContext;
+  readonly #pipelines: Pick<Pipelines, "entriesFor">;
   readonly #byId: Map<string, Source> = new Map();
   /**
    * Windows of idle partitions with refused records. The committed position has only the range of these records, and
@@ -66,8 +77,9 @@ export class Sources {
   #windows = 0;
   #lastEvictionMs = -Infinity;
 
-  constructor(context: FlowContext) {
+  constructor(context: FlowContext, pipelines: Pick<Pipelines, "entriesFor">) {
     this.#context = context;
+    this.#pipelines = pipelines;
   }
 
   /** Number of tracked partitions. */
@@ -94,8 +106,8 @@ export class Sources {
     if (known !== undefined) return known;
     const { partitionsTrackedMax } = this.#context.options;
     if (this.#byId.size >= partitionsTrackedMax) this.#evict();
-    if (this.#byId.size >= partitionsTrackedMax) return undefined;
     const source = new Source(sourceId, pipelineId, name);
+    if (!this.#hasRoom(source, this.#byId.size)) return undefined;
     this.#byId.set(name, source);
     return source;
   }
@@ -319,7 +331,7 @@ export class Sources {
   #open(source: Source, partition: number): PartitionWindow | undefined {
     const { options, tracker, ports } = this.#context;
     if (this.#windows >= options.partitionsTrackedMax) this.#evict();
-    if (this.#windows >= options.partitionsTrackedMax) return undefined;
+    if (!this.#hasRoom(source, this.#windows)) return undefined;
     const { account } = source;
     this.#trackAgain(source);
     const committed = ports.offsets.committed(account.sourceId, partition);
@@ -327,7 +339,18 @@ export class Sources {
       new PartitionWindow(account, partition, tracker, committed);
     this.#put(source, window);
     this.#windows++;
+    source.partitions++;
     return window;
+  }
+
+  /** Above the limit, a source may have as many partitions as the reserve has left. So it cannot shut the others out. */
+  #hasRoom(source: Source, tracked: number): boolean {
+    const { partitionsTrackedMax } = this.#context.options;
+    if (tracked < partitionsTrackedMax) return true;
+    const reserve = Math.floor(partitionsTrackedMax * partitionReserveShare);
+    const left = partitionsTrackedMax + reserve - tracked;
+    return source.partitions < left &&
+      this.#pipelines.entriesFor(source).length > 0;
   }
 
   #put({ dense, sparse }: Source, window: PartitionWindow): void {
@@ -407,6 +430,7 @@ export class Sources {
     if (partition < densePartitions) source.dense[partition] = undefined;
     else source.sparse.delete(partition);
     this.#windows--;
+    source.partitions--;
   }
 }
 

@@ -2,21 +2,22 @@
  * Reads the batches of one stream and queues them. A batch waits until there is room, and until the owner of its
  * partitions is known.
  */
+import { hasMoreRecords, isOversized, recordTag } from "./large_batches.ts";
 import { claim } from "./partition_claims.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
 import { type BadTexts, isBadText } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
-import { waitingSourceShare } from "../../limits.ts";
+import { batchRecordsMax, waitingSourceShare } from "../../limits.ts";
 import type { SourceAccount } from "../acks/budget.ts";
 import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import { asMalformed } from "../../../net/rpc/malformed.ts";
 
-/** The fields of a RecordBatch. */
+/** The field of the id in a RecordBatch. */
 const batchIdTag = 0x0a;
-const recordTag = 0x12;
 
 export interface WaitingBatch {
   readonly view: RecordView;
@@ -78,6 +79,38 @@ export class WaitingBatches {
     throw tooManyWait();
   }
 
+  /** Reads a serialized batch, as `readBatch` does. */
+  read(
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): Pick<WaitingBatch, "view" | "badTexts"> {
+    this.#requireFewRecords(bytes, start, end);
+    const view = this.#host.context.views.records.take();
+    return { view, badTexts: readBatch(view, bytes, start, end) };
+  }
+
+  /** Throws InvalidArgument for a pushed batch that is far beyond any credit. Its acks would not fit into a message. */
+  #requireFewRecords(bytes: Uint8Array, start: number, end: number): void {
+    const { bounds, creditWindowRecords } = this.#host.context.options;
+    const max = Math.max(
+      batchRecordsMax,
+      bounds.sourceRecordsMax,
+      creditWindowRecords,
+    );
+    // The smallest record has two bytes.
+    if (this.#isPulled || end - start <= 2 * max) return;
+    try {
+      if (!hasMoreRecords(bytes.subarray(start, end), max)) return;
+    } catch (error) {
+      throw malformed(error);
+    }
+    throw new ConveyorError(
+      Code.InvalidArgument,
+      `Cannot take a batch of more than ${max} records: send only as many as the credit allows`,
+    );
+  }
+
   add(batch: WaitingBatch): void {
     for (const part of this.#partsOf(batch)) {
       this.#batches.push(part);
@@ -89,7 +122,7 @@ export class WaitingBatches {
   #partsOf(batch: WaitingBatch): readonly WaitingBatch[] {
     const { budget: { bounds }, views, releaseBatch } = this.#host.context;
     const size = Math.ceil(bounds.recordsMax / 2);
-    const isTooLarge = batch.bytes > bounds.bytesMax;
+    const isTooLarge = isOversized(bounds, batch.view, batch.bytes);
     if (this.#isPulled || batch.credit <= size || isTooLarge) return [batch];
     const parts: WaitingBatch[] = [];
     for (let from = 0; from < batch.credit; from += size) {
@@ -138,13 +171,14 @@ export class WaitingBatches {
     return this.#fits(batch);
   }
 
-  #fits({ view: { ids, count }, bytes, credit }: WaitingBatch): boolean {
+  #fits({ view, bytes, credit }: WaitingBatch): boolean {
+    const { ids, count } = view;
     const { context: { budget }, sources, pipelineId } = this.#host;
     const { firstSourceId } = ids;
     const source = firstSourceId === ""
       ? undefined
       : sources.get(firstSourceId, pipelineId);
-    return source === undefined || bytes > budget.bounds.bytesMax ||
+    return source === undefined || isOversized(budget.bounds, view, bytes) ||
       Math.min(count, credit) <= budget.recordsNow(source.account) &&
         budget.fits(source.account, bytes);
   }

@@ -5,20 +5,41 @@
  *
  *   dropped     the insert is dropped too     the insert is kept
  *   an update   the mirror gets a delete      the mirror gets that result
- *   a delete    the mirror gets a delete      nothing, because the transform drops deletes on purpose
+ *   a delete    the mirror gets a delete      the stage asks further
+ *
+ * A filter such as `after?.agrees ? record : null` drops a delete only because `after` is null. It drops an insert of
+ * the bare key too, and keeps the delete if `after` has the old row. The mirror then gets the delete. Any other
+ * transform drops deletes on purpose, so the row stays.
  */
 import type { Record } from "../../../../proto/messages/common.ts";
 import { recordCodec } from "../../../../proto/shared_codecs.ts";
 import {
   asDelete,
+  asFilledDelete,
   asInsert,
+  asKeyInsert,
   type RowChange,
   rowChangeOf,
 } from "../../../data/change_forms.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 
 /** The form of a dropped change in its next call. The stage answers a call of deletes itself. */
-export type ChangeForm = "insert" | "delete";
+export type ChangeForm = "insert" | "key" | "filled" | "delete";
+
+const records: { [Form in ChangeForm]: (change: RowChange) => Record } = {
+  insert: asInsert,
+  key: asKeyInsert,
+  filled: asFilledDelete,
+  delete: asDelete,
+};
+
+/** The form that follows each answer of the transform. Without one, the mirror gets nothing. */
+const nextForms: {
+  [Answer in "dropped" | "kept"]: { [Form in ChangeForm]?: ChangeForm };
+} = {
+  dropped: { insert: "delete", key: "filled" },
+  kept: { insert: "key", filled: "delete" },
+};
 
 /** The dropped changes of one batch, by position. */
 export class DroppedChanges {
@@ -37,22 +58,29 @@ export class DroppedChanges {
 
   recordAt(position: number): Record {
     const [change, form] = this.#changes.get(position)!;
-    return form === "insert" ? asInsert(change) : asDelete(change);
+    return records[form](change);
   }
 
   /** True if the call only asks about a deleted row. Then neither an output nor a failure counts. */
   isQuestion(position: number): boolean {
     const [change, form] = this.#changes.get(position) ?? [];
-    return form === "insert" && change!.op === "delete";
+    return change?.op === "delete" && form !== "delete";
   }
 
   /** Notes that the transform has dropped record `i`. Returns true if its position needs another call. */
   drop(position: number, view: RecordView, i: number): boolean {
-    const known = this.#changes.get(position)?.[0];
-    if (!known && view.recordTypes[i]!.endsWith(".insert")) return false;
-    const change = known ?? rowChangeOf(recordCodec.decode(view.record(i)));
-    if (!change) return false;
-    this.#changes.set(position, [change, known ? "delete" : "insert"]);
-    return true;
+    if (this.#changes.has(position)) return this.advance(position, "dropped");
+    if (view.recordTypes[i]!.endsWith(".insert")) return false;
+    const change = rowChangeOf(recordCodec.decode(view.record(i)));
+    if (change) this.#changes.set(position, [change, "insert"]);
+    return change !== undefined;
+  }
+
+  /** Notes the answer to a further call. Returns true if the position needs another one. */
+  advance(position: number, answer: keyof typeof nextForms): boolean {
+    const [change, form] = this.#changes.get(position)!;
+    const next = nextForms[answer][form];
+    if (next) this.#changes.set(position, [change, next]);
+    return next !== undefined;
   }
 }

@@ -14,9 +14,15 @@ const numberBytes = 1 + 4 + 8;
 /** "#" and 8 hexadecimal digits. */
 const checksumBytes = 9;
 const lineageBytes = 8;
+const sharedLineageBytes = 14;
 const hashSign = 0x23;
 const slash = 0x2f;
 const twoTo32 = 0x1_0000_0000;
+/** The two hexadecimal digits of each byte. */
+const hexPairs = Uint16Array.from({ length: 256 }, (_, byte) => {
+  const digits = byte.toString(16).padStart(2, "0");
+  return digits.charCodeAt(0) << 8 | digits.charCodeAt(1);
+});
 
 const out = new ByteWriter();
 /** The latest source id, and its bytes. Most records have the source of the one before. */
@@ -46,8 +52,10 @@ export function identityKey(
   view.setUint32(at + 9, ids.sequenceLows[i]!);
   out.length += numberBytes;
   if (checksum !== noChecksum) {
-    out.byte(hashSign);
-    writeHex(checksum, 8);
+    view.setUint8(out.length, hashSign);
+    view.setUint32(out.length + 1, hexDigits(checksum >>> 16));
+    view.setUint32(out.length + 5, hexDigits(checksum));
+    out.length += checksumBytes;
   }
   view.setUint32(out.length, lineage / twoTo32 >>> 0);
   view.setUint32(out.length + 4, lineage >>> 0);
@@ -58,14 +66,17 @@ export function identityKey(
 /** The key for a record that shares `own`. The highest of the lineage's 53 bits is set, so it always has 14 hexadecimal digits. */
 export function extendedKey(own: Uint8Array, lineage: number): ByteWriter {
   out.length = 0;
-  out.raw(own).byte(slash);
-  writeHex(lineage / twoTo32 | 0, 6);
-  writeHex(lineage | 0, 8);
+  out.raw(own).byte(slash).reserve(sharedLineageBytes);
+  const { view, length: at } = out, high = lineage / twoTo32 | 0;
+  view.setUint16(at, hexDigits(high >>> 16));
+  view.setUint32(at + 2, hexDigits(high));
+  view.setUint32(at + 6, hexDigits(lineage >>> 16));
+  view.setUint32(at + 10, hexDigits(lineage | 0));
+  out.length += sharedLineageBytes;
   return out;
 }
 
-function writeHex(value: number, digits: number): void {
-  for (let shift = 4 * (digits - 1); shift >= 0; shift -= 4) {
-    out.byte("0123456789abcdef".charCodeAt(value >> shift & 15));
-  }
+/** The four hexadecimal digits of the lowest 16 bits, as the bytes of a word. */
+function hexDigits(value: number): number {
+  return hexPairs[value >> 8 & 0xff]! << 16 | hexPairs[value & 0xff]!;
 }

@@ -1,10 +1,13 @@
 // Pure: no I/O, no clock, no randomness.
-/** Keeps the outputs of a delete recognizable for sinks. Only another record type makes them ordinary records. */
+/** Keeps the outputs of a delete or of an updated key recognizable for sinks. Only another record type makes them ordinary records. */
 import type { TransformResultView } from "../../../../proto/transform_result_view.ts";
+import type { RecordView } from "../../../../proto/record_view.ts";
 import { sharedFields } from "../../../data/batch_builder.ts";
 import { RecordRewriter } from "../../../data/record_rewriter.ts";
 import {
   changeStreamEntries,
+  newKeyEntry,
+  oldKeyEntry,
   removalOfType,
 } from "../../../data/removal_marks.ts";
 import type { LaneBatch } from "./lane_batch.ts";
@@ -21,16 +24,19 @@ export class KeptRemovals {
     this.#batch = batch;
   }
 
-  /** Undefined unless one of these records has the type of a removal. */
+  /** Undefined unless one of these records is a removal. */
   static of(
     batch: LaneBatch,
     positions: Uint32Array,
   ): KeptRemovals | undefined {
     let hasRemoval = false;
-    batch.eachRange(positions, ({ recordTypes }, from, to) => {
-      for (let i = from; i < to && !hasRemoval; i++) {
-        if (i > from && recordTypes[i] === recordTypes[i - 1]) continue;
-        hasRemoval = removalOfType(recordTypes[i]!) !== undefined;
+    batch.eachRange(positions, (view, from, to) => {
+      const { recordTypes } = view;
+      for (let i = from, isUpdate = false; i < to && !hasRemoval; i++) {
+        const type = recordTypes[i]!;
+        if (!isUpdate && i > from && type === recordTypes[i - 1]) continue;
+        isUpdate = type.endsWith(".update");
+        hasRemoval = marksOf(view, i) !== undefined;
       }
     });
     return hasRemoval ? new KeptRemovals(batch) : undefined;
@@ -46,17 +52,18 @@ export class KeptRemovals {
     const { view } = this.#batch.buffer(position);
     const index = this.#batch.indexes[position]!;
     const recordType = view.recordTypes[index]!;
-    if (!removalOfType(recordType)) return;
-    for (const name of changeStreamEntries) {
+    const metadata: Record<string, string> = {};
+    for (const name of marksOf(view, index) ?? []) {
       const value = view.metadataValue(index, name);
-      for (let i = start; value !== undefined && i < end; i++) {
-        const type = outputs.recordTypes[i];
-        const lacksEntry = type === recordType &&
-          outputs.metadataValue(i, name) === undefined;
-        if (type !== "" && !lacksEntry) continue;
-        const metadata = { [name]: value };
-        this.#lacked.set(i, sharedFields({ recordType, metadata }));
-      }
+      if (value !== undefined) metadata[name] = value;
+    }
+    const [mark] = Object.keys(metadata);
+    for (let i = start; mark !== undefined && i < end; i++) {
+      const type = outputs.recordTypes[i];
+      const lacksEntry = type === recordType &&
+        outputs.metadataValue(i, mark) === undefined;
+      if (type !== "" && !lacksEntry) continue;
+      this.#lacked.set(i, sharedFields({ recordType, metadata }));
     }
   }
 
@@ -70,4 +77,13 @@ export class KeptRemovals {
     outputs.reset(marked.batch()).addBatch(0, marked.length, badTexts);
     return true;
   }
+}
+
+/** The metadata entries that mark record `i` as a removal. Undefined for any other record. */
+function marksOf(view: RecordView, i: number): readonly string[] | undefined {
+  const type = view.recordTypes[i]!;
+  if (removalOfType(type)) return changeStreamEntries;
+  return type.endsWith(".update") && view.metadataBytes(i, oldKeyEntry)
+    ? [oldKeyEntry, newKeyEntry]
+    : undefined;
 }

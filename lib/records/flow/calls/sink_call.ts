@@ -30,6 +30,8 @@ const batchFailed = {
   message: "the sink reported that it wrote no record of the batch",
 };
 
+const noKey = new Uint8Array(0);
+
 // Shared by all calls. A call does not wait while it uses them.
 const join = new RecordJoin();
 const keyed = new RecordRewriter();
@@ -188,19 +190,26 @@ export class SinkCall implements StageCall {
   #withKeys(needsKeys: boolean): RecordRewriter {
     const batch = this.#batch;
     keyed.reset();
-    for (const position of this.positions) {
-      const buffer = batch.buffer(position);
-      const i = batch.indexes[position]!;
-      const parent = buffer.lineageOf(i);
-      const sharing = this.#settings.extendsKeys || sharesKey(parent);
-      const lineage = childLineage(parent, this.#stageHash, 0, sharing);
-      const { view } = buffer;
-      const own = view.idempotencyKey(i);
-      if (own.length > 0 && sharing) {
+    const { positions } = this, { extendsKeys } = this.#settings;
+    // Most records have the lineage of the one before.
+    let parent = -1, lineage = 0;
+    for (let n = 0; n < positions.length; n++) {
+      const buffer = batch.buffer(positions[n]!);
+      const i = batch.indexes[positions[n]!]!;
+      if (buffer.lineageOf(i) !== parent) {
+        parent = buffer.lineageOf(i);
+        const sharing = extendsKeys || sharesKey(parent);
+        lineage = childLineage(parent, this.#stageHash, 0, sharing);
+      }
+      const view = buffer.view.serialized();
+      const own = view.hasBareIds ? noKey : view.idempotencyKey(i);
+      if (own.length > 0 && sharesKey(lineage)) {
         keyed.addWithKey(view, i, extendedKey(own, lineage));
       } else if (own.length === 0 && needsKeys) {
         const checksum = this.#origins.checksumOf(buffer.slots[i]!);
-        keyed.addWithKey(view, i, identityKey(view.ids, i, lineage, checksum));
+        const key = identityKey(view.ids, i, lineage, checksum);
+        if (view.hasBareIds) keyed.addBareWithKey(view, i, key);
+        else keyed.addWithKey(view, i, key);
       } else keyed.add(view, i);
     }
     return keyed;

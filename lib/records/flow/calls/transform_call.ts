@@ -306,10 +306,13 @@ export class TransformCall implements StageCall {
     if (!this.#settings.stopsAtFailure) return this.#end(position);
     const batch = this.#batch, { view } = batch.buffer(position);
     batch.dropped ??= new DroppedChanges();
-    if (!batch.dropped.drop(position, view, batch.indexes[position]!)) {
-      return this.#end(position);
-    }
-    batch.setOutputs(position, 0, 0);
+    const index = batch.indexes[position]!;
+    this.#callAgainIf(batch.dropped.drop(position, view, index), position);
+  }
+
+  #callAgainIf(isNeeded: boolean, position: number): void {
+    if (!isNeeded) return this.#end(position);
+    this.#batch.setOutputs(position, 0, 0);
     this.#again.push(position);
   }
 
@@ -322,7 +325,10 @@ export class TransformCall implements StageCall {
   ): void {
     const batch = this.#batch;
     if (start === end) return this.#drop(position);
-    if (batch.dropped?.isQuestion(position)) return this.#end(position);
+    if (batch.dropped?.isQuestion(position)) {
+      const isOpen = batch.dropped.advance(position, "kept");
+      return this.#callAgainIf(isOpen, position);
+    }
     this.#removals?.note(position, view, start, end);
     const slot = batch.slots[position]!;
     for (let i = start; i < end; i++) slots[i] = slot;

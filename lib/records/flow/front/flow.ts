@@ -8,7 +8,6 @@
 import { AckTracker } from "../acks/ack_tracker.ts";
 import { Budget } from "../acks/budget.ts";
 import { CallHold } from "../call_hold.ts";
-import { BlockView } from "../block_view.ts";
 import { CallLedger } from "../call_ledger.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
 import {
@@ -26,7 +25,11 @@ import { FlowCounters } from "../counters.ts";
 import { stopping } from "../failure.ts";
 import type { FlowContext, FlowPorts } from "../flow_context.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow_options.ts";
-import { type PipelineReport, reportOf } from "./flow_report.ts";
+import {
+  type PipelineReport,
+  reportOf,
+  withStoppedStages,
+} from "./flow_report.ts";
 import { stageErrorsOf } from "../stages/stage_errors.ts";
 import { OffsetCommitter } from "../acks/offset_committer.ts";
 import { endCrossedWaits } from "../pipelines/crossed_waits.ts";
@@ -96,11 +99,7 @@ export class Flow implements AsyncDisposable {
       counters: this.counters,
       taps: this.taps,
       views,
-      releaseBatch: (view) => {
-        if (view instanceof BlockView) return ports.release(view.message);
-        ports.release(view.bytes);
-        views.records.give(view);
-      },
+      releaseBatch: (view) => views.release(view, ports),
       calls: new CallLedger(),
       deadLetterLog: new DeadLetterLog(ports.clock, ports.warn ?? log.warn),
       openWrites: ports.noteOpenWrites &&
@@ -109,8 +108,8 @@ export class Flow implements AsyncDisposable {
       hold: new CallHold(() => this.#flushAcks()),
       flushAcks: () => this.#flushAcks(),
     };
-    this.#sources = new Sources(this.#context);
     this.#pipelines = new Pipelines(this.#context);
+    this.#sources = new Sources(this.#context, this.#pipelines);
     this.#committer = new OffsetCommitter(this.#context);
     const entry = this.#entry = new StageEntry(this.#context);
     this.#replayer = new Replayer(this.#context, this.#pipelines, entry);
@@ -135,6 +134,10 @@ export class Flow implements AsyncDisposable {
     const { records, heldBytes, waitingBytes } = this.#context.budget;
     const { partitions } = this.#sources;
     return { records, bytes: heldBytes + waitingBytes, partitions };
+  }
+
+  get bounds(): Budget["bounds"] {
+    return this.#context.budget.bounds;
   }
 
   /** True once the flow accepts no more records. */
@@ -228,9 +231,9 @@ export class Flow implements AsyncDisposable {
     return this.#pipelines.ids;
   }
 
-  /** Ids of all pipelines that accept records or still have some. */
-  get presentPipelineIds(): readonly string[] {
-    return this.#pipelines.presentIds;
+  /** Ids of the pipelines that `totals` knows. */
+  get countedPipelineIds(): ReadonlySet<string> {
+    return this.#pipelines.countedIds;
   }
 
   get usedRuns(): Pipelines["usedRuns"] {
@@ -260,7 +263,21 @@ export class Flow implements AsyncDisposable {
 
   /** The status of a pipeline. Undefined if it does not run here. */
   report(pipelineId: string): PipelineReport | undefined {
-    return reportOf(this.#pipelines.runsOf(pipelineId));
+    return reportOf(
+      this.#pipelines.runsOf(pipelineId),
+      this.crowding.sharedWaits,
+    );
+  }
+
+  /** As `report`, with the counts of stages that have stopped. These go on from there if the stages run again. */
+  totals(pipelineId: string): PipelineReport | undefined {
+    const kept = this.#pipelines.keptCounters(pipelineId);
+    return withStoppedStages(this.report(pipelineId), kept);
+  }
+
+  /** A new pipeline with this id counts from zero. */
+  forgetCounters(pipelineId: string): void {
+    this.#pipelines.forgetCounters(pipelineId);
   }
 
   /** The recent errors of a stage, and the record that it is stuck on. */
@@ -491,7 +508,7 @@ export class Flow implements AsyncDisposable {
       this.#pipelines.checkProgress();
       this.#sources.closeResets();
       this.#sources.forgetFresh();
-      this.crowding.forgetTurnedAway();
+      this.crowding.look();
       const { usedRuns } = this;
       endCrossedWaits(usedRuns, this.#context.tracker);
       for (const { stages } of usedRuns) {

@@ -8,7 +8,7 @@ import { type Metric, type Sample, single } from "../../../monitor/sample.ts";
 const totals: readonly (readonly [
   name: string,
   help: string,
-  counter: Exclude<keyof FlowCounters, "latency">,
+  counter: Exclude<keyof FlowCounters, "latency" | "untaken">,
 ])[] = [
   ["accepted", "Records acked as accepted.", "accepted"],
   ["duplicate", "Records acked as duplicates.", "duplicates"],

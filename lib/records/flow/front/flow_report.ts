@@ -1,6 +1,8 @@
 /** The status of a pipeline for operators, by stage. It covers all versions of the pipeline that have records. */
 import type { StageLimit } from "../../../../proto/messages/router.ts";
 import type { Histogram } from "../../../monitor/histogram.ts";
+import type { Holder, SharedWaits } from "../admission/shared_waits.ts";
+import type { PipelineCounters, StageCounters } from "../counters.ts";
 import type { Failure } from "../failure.ts";
 import { idleAdvice } from "../limit/limit_reason.ts";
 import { isHeldBack, limitsOf } from "../limit/limiting_stages.ts";
@@ -51,6 +53,7 @@ export interface StageReport {
 /** Sums up all versions of a pipeline. Returns undefined if there is none. */
 export function reportOf(
   runs: readonly PipelineRun[],
+  waits: SharedWaits,
 ): PipelineReport | undefined {
   if (runs.length === 0) return undefined;
   const stages = new Map<string, StageReport>();
@@ -61,28 +64,55 @@ export function reportOf(
     const facts = run.branches > 0 ? run.stages.map(({ facts }) => facts) : [];
     const limits = limitsOf(facts);
     for (const stage of run.stages) {
-      const { id, index } = stage.settings;
+      const { id, index, kind } = stage.settings;
       const before = stages.get(id);
-      stages.set(id, sum(before, stage, facts[index], limits.get(index)));
+      const rests = !before && run.branches === 0 && !stage.trouble &&
+        !stage.awaitedQuota;
+      const report = rests
+        ? restingReport(stage.counters, kind === "source")
+        : sum(before, stage, facts[index], limits.get(index));
+      stages.set(id, withWait(report, waits.get(stage)));
     }
   }
   return { branches, stages };
 }
 
-/** Adds a version of a stage to its report. All versions share their counters. */
-function sum(
-  before: StageReport | undefined,
-  stage: StageRun,
-  facts: StageFacts | undefined,
-  limit: StageLimit | undefined,
+/** Adds the stages that only have counters: the removed ones, and all stages of a paused pipeline. */
+export function withStoppedStages(
+  running: PipelineReport | undefined,
+  kept: PipelineCounters | undefined,
+): PipelineReport | undefined {
+  if (kept === undefined || kept.size === running?.stages.size) return running;
+  const stages = new Map(running?.stages);
+  for (const [id, counters] of kept) {
+    if (!stages.has(id)) stages.set(id, restingReport(counters, false));
+  }
+  return { branches: running?.branches ?? 0, stages };
+}
+
+/** The records of a source have no ack while other pipelines hold them. */
+function withWait(
+  report: StageReport,
+  holders: readonly Holder[] | undefined,
 ): StageReport {
-  const { counters } = stage;
+  if (holders === undefined) return report;
+  const oldestMs = holders.reduce(
+    (most, each) => Math.max(most, each.oldestMs),
+    report.oldestMs,
+  );
+  return { ...report, oldestMs };
+}
+
+function restingReport(
+  counters: StageCounters,
+  isSource: boolean,
+): StageReport {
   const { processed, errors, deadLettered, filtered, dropped } = counters;
   return {
-    isSource: stage.settings.kind === "source",
+    isSource,
     processed,
-    buffered: (before?.buffered ?? 0) + stage.buffered,
-    oldestMs: Math.max(before?.oldestMs ?? 0, stage.oldestMs),
+    buffered: 0,
+    oldestMs: 0,
     errors,
     deadLettered,
     filtered,
@@ -93,6 +123,21 @@ function sum(
     avgLatencyMs: counters.calls === 0 ? 0 : counters.callMs / counters.calls,
     latency: counters.latency,
     sent: counters.sent,
+    trouble: undefined,
+  };
+}
+
+/** Adds a version of a stage to its report. All versions share their counters. */
+function sum(
+  before: StageReport | undefined,
+  stage: StageRun,
+  facts: StageFacts | undefined,
+  limit: StageLimit | undefined,
+): StageReport {
+  return {
+    ...restingReport(stage.counters, stage.settings.kind === "source"),
+    buffered: (before?.buffered ?? 0) + stage.buffered,
+    oldestMs: Math.max(before?.oldestMs ?? 0, stage.oldestMs),
     trouble: before?.trouble ?? stage.trouble,
     blocked: before?.blocked ?? stage.blockedRecords[0],
     awaitedQuota: before?.awaitedQuota ?? stage.awaitedQuota,

@@ -4,6 +4,7 @@
  */
 import { replayLingerMsMax } from "../../limits.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
+import { recordsMove } from "../failure.ts";
 import { takenBy } from "./repair_routes.ts";
 import { Skips } from "./skips.ts";
 import { takesSource } from "./takes_source.ts";
@@ -19,6 +20,7 @@ import { StageRun } from "../stages/stage_run.ts";
 import type { PipelineScope } from "../stages/stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+import { leadsAstray } from "../stages/chosen_sinks.ts";
 
 /** Records that wait for older versions. */
 interface Held {
@@ -269,6 +271,10 @@ export class PipelineRun implements PipelineScope {
           (i) => wasSent(from, next, buffer.slots[i]!),
         );
       }
+      if (hasReplays || this.context.tracker.rewinds > 0) {
+        const isAstray = leadsAstray(this.context, this.pipeline, target.stage);
+        sent = this.#without(buffer, sent, (i) => isAstray(buffer.slots[i]!));
+      }
       if (!this.skips.isEmpty) {
         sent = this.#without(
           buffer,
@@ -320,7 +326,7 @@ export class PipelineRun implements PipelineScope {
 
   /** Aborts the calls without a timeout. The version must be paused. */
   abortUntimed(): void {
-    this.#abortUntimed.abort();
+    this.#abortUntimed.abort(recordsMove);
   }
 
   /** Continues after `pause`. */

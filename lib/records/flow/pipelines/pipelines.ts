@@ -67,6 +67,19 @@ export class Pipelines {
     return [...this.#versions.keys()];
   }
 
+  /** Ids of all pipelines that run, or whose counters are kept. */
+  get countedIds(): ReadonlySet<string> {
+    return new Set([...this.#versions.keys(), ...this.#counters.keys()]);
+  }
+
+  keptCounters(pipelineId: string): PipelineCounters | undefined {
+    return this.#counters.get(pipelineId);
+  }
+
+  forgetCounters(pipelineId: string): void {
+    this.#counters.delete(pipelineId);
+  }
+
   /** Ids of the pipelines with a stage in trouble. */
   get troubledIds(): readonly string[] {
     return [...this.#versions]
@@ -136,6 +149,9 @@ export class Pipelines {
     this.#byService = undefined;
     versions.set(pipeline);
     this.lingers.areUsed ||= versions.active!.hasLinger;
+    this.#context.counters.untaken.forget((sourceId) =>
+      versions.active!.entriesOf(sourceId).length > 0
+    );
     for (const name of sourceNames(pipeline)) {
       const ids = this.#bySourceName.get(name);
       if (ids) ids.add(pipeline.id);

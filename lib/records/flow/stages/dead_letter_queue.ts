@@ -28,7 +28,9 @@ import {
 import type { StageScope } from "./stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+import { errorsAfterReplay } from "../replay_errors.ts";
 import { noteError } from "./stage_errors.ts";
+import { chosenSinks } from "./chosen_sinks.ts";
 
 interface Tried {
   readonly attempts: number;
@@ -141,16 +143,22 @@ export class DeadLetterQueue {
       ? undefined
       : replay?.sourceRecord ?? this.#sourceRecordOf(slot);
     const checksum = run.context.tracker.checksumOf(slot);
+    const onlySinks = chosenSinks(run.context, slot);
+    const cause = {
+      lineage,
+      stageId: settings.id,
+      errorCode: failure.code,
+      errorMessage: failure.message,
+    };
     return {
       record: buffer.view.record(i),
       ...checksum !== noChecksum && { checksum },
       ...sourceRecord && { sourceRecord },
       ...failure.sentTo && { sentTo: failure.sentTo },
-      lineage,
+      ...onlySinks && { onlySinks },
       pipelineId: run.pipeline.id,
-      stageId: settings.id,
-      errorCode: failure.code,
-      errorMessage: failure.message,
+      ...cause,
+      ...replay?.cause && errorsAfterReplay(replay.cause, cause),
       attempts: attempts + (replay?.attempts ?? 0),
       firstFailureMs: replay?.firstFailureMs ?? firstFailureMs ?? nowMs,
       lastFailureMs: nowMs,

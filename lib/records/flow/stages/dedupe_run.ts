@@ -13,11 +13,7 @@ import type { Digest } from "../../dedupe/digest.ts";
 import { FirstRecords } from "../../dedupe/first_records.ts";
 import type { Claim } from "../../dedupe/key_questions.ts";
 import { KeyTable } from "../../dedupe/key_table.ts";
-import {
-  identityReader,
-  keyReader,
-  type ReadKey,
-} from "../../dedupe/record_keys.ts";
+import { keyReader, type ReadKey } from "../../dedupe/record_keys.ts";
 import { reachable } from "../../pipeline/graph.ts";
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage, DedupeSettings } from "../../pipeline/types.ts";
@@ -29,6 +25,8 @@ import type { Sighting } from "../tracing/sighting.ts";
 import { KeyClaims, type RecordClaim } from "./key_claims.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { noteError } from "./stage_errors.ts";
+import type { Rewound } from "../acks/inbound_batch.ts";
+import { KeyOwners } from "./key_owners.ts";
 
 /** A record with the digest of its key. */
 interface Keyed {
@@ -83,6 +81,9 @@ class First implements Watcher, RecordClaim {
   readonly slot: number;
   readonly digest: Digest;
   readonly identity: number;
+  /** As in `KeyOwners`. */
+  lasting: number | undefined;
+  rewound: Rewound | undefined;
   owner: Owner;
   /** True while its record is on the way back to the stage. After the edit, it may never come with this key. */
   isAway = false;
@@ -125,7 +126,7 @@ export class DedupeRun {
   readonly #stage: StageScope;
   readonly #settings: DedupeSettings;
   readonly #readKey: ReadKey;
-  readonly #identityOf: ReturnType<typeof identityReader>;
+  readonly #owners: KeyOwners;
   readonly #owner: Owner;
   readonly #inFlight: FirstRecords<First> = new FirstRecords();
   /** The first records that have duplicates. A status need not look at the others. */
@@ -144,7 +145,7 @@ export class DedupeRun {
     this.#stage = stage;
     this.#settings = settings;
     this.#readKey = keyReader(settings.key);
-    this.#identityOf = identityReader(pipeline);
+    this.#owners = new KeyOwners(stage.run, settings);
     const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
     const behind = reachable(next, [stage.settings.index]);
     this.#owner = {
@@ -272,19 +273,23 @@ export class DedupeRun {
   /** If the record does not pass, it waits, or its slot is added to `dropped`. */
   #passes(record: Keyed, dropped: number[], firsts: Firsts): boolean {
     const { buffer, index, digest } = record;
-    const { tracker } = this.#stage.run.context;
+    const { tracker, ports: { clock } } = this.#stage.run.context;
     const slot = buffer.slots[index]!;
-    const { batch, place } = tracker.originOf(slot);
-    const identity = this.#identityOf(batch.view, place);
+    const origin = tracker.originOf(slot), { rewound } = origin.batch;
+    const identity = this.#owners.identityOf(origin);
+    const hasPassed = rewound &&
+      this.#owners.hasPassed(digest, rewound, clock.nowMs());
     const first = this.#inFlight.get(digest);
     // The parts of one record share its ack, so they need not wait for each other.
     const isPart = first?.slot === slot && !first.isAway;
-    if (this.#isDuplicate(digest, identity) || isPart) {
+    if (this.#isDuplicate(digest, identity) || isPart || hasPassed) {
       dropped.push(slot);
       return false;
     }
     if (first === undefined) {
       const watcher = new First(this.#owner, slot, digest, identity);
+      watcher.lasting = this.#owners.lastingOf(origin);
+      watcher.rewound = rewound;
       this.#inFlight.add(watcher);
       tracker.watch(slot, watcher);
       firsts?.set(index, watcher);
@@ -308,7 +313,7 @@ export class DedupeRun {
   #ended(first: First, hasArrived: boolean): void {
     if (this.#isClosed) return;
     this.#inFlight.delete(first);
-    if (hasArrived) this.#remember(first.digest, first.identity, 0);
+    if (hasArrived) this.#arrived(first);
     if (first.duplicates) {
       this.#awaited.delete(first);
       this.#released.push(first.duplicates);
@@ -317,6 +322,14 @@ export class DedupeRun {
     if (this.#isDue) return;
     this.#isDue = true;
     this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
+  }
+
+  /** A rewind adds no key. It passes hours in seconds, and new records for the other sinks would count as duplicates. */
+  #arrived({ digest, identity, lasting = identity, rewound }: First): void {
+    if (!rewound) return this.#remember(digest, lasting, 0);
+    const nowMs = this.#stage.run.context.ports.clock.nowMs();
+    if (this.#keys.table.ownerOf(digest, nowMs) === undefined) return;
+    this.#owners.notePassed(digest, rewound, nowMs);
   }
 
   #remember(digest: Digest, owner: number, ageMs: number): void {

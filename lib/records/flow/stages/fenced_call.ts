@@ -16,6 +16,7 @@ import type { StageScope } from "./stage_scope.ts";
 import { type Held, writerOf, writesOf } from "./target_keys.ts";
 import { beginUnwatched, warnOfUnwatched } from "./unwatched_writes.ts";
 import { beginRated } from "./within_rate.ts";
+import { ServiceConfig } from "./service_config.ts";
 
 /** The records of a call. */
 export interface CallRecords {
@@ -36,12 +37,12 @@ export function fencedCall(
   { fences, held }: CallRecords,
 ): PromiseLike<Uint8Array> {
   if (fences.length === 0 && !stage.hasTimeout) {
-    return instance.port.call(request, limits);
+    return callPort(stage, instance, request, limits);
   }
   const { clock } = stage.run.context.ports;
   const { timeoutMs = Infinity, signal } = limits;
   const untimed = timeoutMs === Infinity ? new AbortController() : undefined;
-  const cancel = untimed && (() => untimed.abort());
+  const cancel = untimed && (() => untimed.abort(signal.reason));
   if (signal.aborted) cancel?.();
   if (cancel) signal.addEventListener("abort", cancel);
   const end = beginCall(stage, { fences, held }, cancel);
@@ -61,7 +62,7 @@ export function fencedCall(
   };
   // All open fences of a router have the same lease.
   const lease = fences[0]?.lease;
-  const answer = instance.port.call(request, {
+  const answer = callPort(stage, instance, request, {
     records: limits.records,
     timeoutMs: limits.timeoutMs,
     signal: untimed?.signal ?? signal,
@@ -85,6 +86,17 @@ export function fencedCall(
     },
   );
   return answer;
+}
+
+function callPort(
+  { settings: { selector: { config } }, run }: StageScope,
+  { port }: Pick<ServiceInstance, "port">,
+  request: Uint8Array,
+  limits: CallLimits,
+): PromiseLike<Uint8Array> {
+  if (config === undefined) return port.call(request, limits);
+  const { readConfig } = run.context.ports;
+  return ServiceConfig.of(config).call(port, request, limits, readConfig);
 }
 
 /**

@@ -137,8 +137,12 @@ export class StageRun implements LaneStage {
 
   /** Time since the oldest of these records arrived. 0 if there is none. */
   get oldestMs(): number {
+    return this.oldestMsAmong(everySlot);
+  }
+
+  oldestMsAmong(slots: ReadonlySet<number>): number {
     if (this.buffered === 0) return 0;
-    return oldestMsIn([...this.#searches(everySlot)], this.run.context);
+    return oldestMsIn([...this.#searches(slots)], this.run.context);
   }
 
   /** The longest time for which a record has been in its queues. Negative if they are empty. */

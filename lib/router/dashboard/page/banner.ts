@@ -26,7 +26,13 @@ export function banner(frame: Frame): Element {
     open.total > shown && h(
       "details.more",
       {},
-      h("summary", {}, plural(open.total - shown, "more problem")),
+      h(
+        "summary",
+        {},
+        shown > 0
+          ? plural(open.total - shown, "more problem")
+          : "Show the problems",
+      ),
       list(open.rows.slice(shown)),
       leftOut(open),
     ),
@@ -41,7 +47,7 @@ export function banner(frame: Frame): Element {
 }
 
 function titleOf(
-  { problems: { open, isUndecided }, view }: Frame,
+  { problems: { open, isUndecided }, longWaitMs, view }: Frame,
 ): readonly [Tone, string] {
   if (live.isLost || live.wasHidden) {
     return ["calm", "The present problems are unknown"];
@@ -51,12 +57,17 @@ function titleOf(
     return [severityTones[severity], plural(open.total, "open problem")];
   }
   if (isUndecided) return ["calm", "Checking for problems"];
+  if (longWaitMs > 0) {
+    const wait = duration(longWaitMs);
+    return ["calm", `No problem is open, but a record has waited ${wait}`];
+  }
   const scope = view.kind === "pipeline" ? " in this pipeline" : "";
   return ["good", `No open problems${scope}`];
 }
 
-/** The banner must leave room for the page that the user has opened. */
+/** The banner must leave room for the page that the user has opened, and for the result of a search. */
 function unfoldedRows({ view: { kind } }: Frame): number {
+  if (live.route.find) return 0;
   if (kind !== "overview" && kind !== "pipeline") return 1;
   return narrowScreen.matches ? 3 : 5;
 }
@@ -78,7 +89,7 @@ function problem(row: ProblemRow, nowMs: number): Element {
   const facts = [timeOf(row, nowMs), some(places)].filter(Boolean);
   return h(
     "li",
-    { "data-kind": kind },
+    { key: JSON.stringify([kind, pipeline, stage]), "data-kind": kind },
     badge(isOpen ? severityTones[severity] : "calm", severity),
     h(
       "p.what",

@@ -35,9 +35,10 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
       badge("calm", count(services.total)),
       searchField("find", "Find a service"),
     ),
-    services.total === 0
-      ? empty("No service was found.")
-      : table(services.rows, [
+    services.total === 0 ? empty("No service was found.") : table(
+      services.rows,
+      (row) => [row.type, row.name, row.id, row.address],
+      [
         ["Service", (row) => h("b", {}, row.name)],
         ["Instance", (row) => row.id || "–"],
         ["Type", (row) => row.type],
@@ -55,7 +56,8 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
         ["Errors", ({ calls }) => calls ? count(calls.errors) : "–", "number"],
         ["Heartbeat", (row) => ago(row.heardAtMs, nowMs)],
         ["Lease", (row) => lease(row, nowMs)],
-      ]),
+      ],
+    ),
     leftOut(services),
     services.total > 0 &&
     h(
@@ -84,7 +86,7 @@ function lease({ leaseMs, heardAtMs }: ServiceRow, nowMs: number): Child {
 export function nodesView({ nodes }: NodesView): Child {
   return [
     heading("Nodes", badge("calm", count(nodes.length))),
-    table(nodes, [
+    table(nodes, (row) => row.id, [
       ["Node", ({ id }) => h("b", {}, `Router ${id}`)],
       ["Role", ({ role }) => badge(role === "leader" ? "good" : "calm", role)],
       ["State", ({ status }) => status ? "up" : badge("bad", "no report")],
@@ -130,7 +132,7 @@ export function sourceView(
     ),
     partitions.length === 0
       ? empty("No committed offset was found.")
-      : table(partitions, [
+      : table(partitions, (row) => row.partition, [
         ["Partition", (row) => `${row.partition}`],
         ["Resumes at", (row) => row.cursor || row.resumesAt || "–", "number"],
         ["Committed", (row) => ago(row.committedAtMs, nowMs), "number"],

@@ -16,6 +16,8 @@ interface Live {
   isLost: boolean;
   /** Why the router refuses this view to a limited login. */
   refusal?: string;
+  /** True if the login has ended without a logout: by its age, a restart, or the end of its token. */
+  hasLoginEnded?: boolean;
   /** True if the tab was hidden since the last frame, which can then be hours old. */
   wasHidden?: boolean;
 }
@@ -30,31 +32,80 @@ export function changed(): void {
   dispatchEvent(new Event("changed"));
 }
 
+/** The router may or may not have done the action. */
+export class LostAnswer extends Error {
+  constructor() {
+    super("The router's answer was lost, so the outcome is unknown.");
+  }
+}
+
+/** A proxy answers with such a status if the router does not. */
+const firstProxyStatus = 502;
+
 /** Calls the router. Rejects with its reason if it refuses. */
 export async function call<T>(
   path: string,
   route: Route = {},
   init: RequestInit = {},
 ): Promise<T> {
-  const response = await fetch(`api/${path}?${searchOf(route)}`, init);
-  if (!response.ok) throw new Error(await response.text());
-  return await response.json();
+  const unanswered = (error: Error): never => {
+    throw init.method === "POST" ? new LostAnswer() : error;
+  };
+  const response = await fetch(`api/${path}?${searchOf(route)}`, init).catch(
+    unanswered,
+  );
+  if (response.ok) return await response.json().catch(unanswered);
+  const { status } = response;
+  const error = new Error(await response.text(), { cause: status });
+  if (status >= firstProxyStatus) unanswered(error);
+  throw error;
 }
 
 /** Finds out what the browser may do, then watches. */
 export async function connect(): Promise<void> {
-  try {
-    live.session = await call<Session>("session");
-  } catch {
-    return lost();
-  }
-  if (!live.session.mayRead) {
+  await readSession().then(begin, lost);
+}
+
+/** Ends the login, which is then no news to the user. */
+export async function logOut(): Promise<void> {
+  await call("logout", {}, { method: "POST" }).catch(() => {});
+  await connect();
+  live.hasLoginEnded = false;
+  changed();
+}
+
+function begin(session: Session): void {
+  if (!isPresent(session)) {
+    live.hasLoginEnded = live.session?.name !== undefined &&
+      session.name === undefined;
+    // The frame can have what only the earlier rights allow.
     delete live.frame;
     delete live.refusal;
     live.isLost = false;
   }
+  if (!session.mayRead) live.isLost = false;
+  live.session = session;
   watch();
   changed();
+}
+
+function isPresent(session: Session): boolean {
+  return JSON.stringify(session) === JSON.stringify(live.session);
+}
+
+/** Begins again if the router gives the browser other rights by now. Resolves with true if so. */
+async function followRights(): Promise<boolean> {
+  const session = await readSession().catch(() => undefined);
+  if (session === undefined || isPresent(session)) return false;
+  begin(session);
+  return true;
+}
+
+/** A browser that must log in gets its session with the status 401. */
+async function readSession(): Promise<Session> {
+  const response = await fetch("api/session");
+  if (response.ok || response.status === 401) return await response.json();
+  throw new Error(await response.text());
 }
 
 /** Follows the view in the URL. A hidden tab has no stream, as a browser allows only six for a host. */
@@ -71,10 +122,15 @@ export function watch(): void {
   const narrow = narrowScreen.matches ? "yes" : "";
   const url = `api/live?${searchOf({ ...route, narrow })}`;
   const opened = stream = new EventSource(url);
-  stream.onerror = () =>
-    live.session?.only && opened.readyState === EventSource.CLOSED
-      ? showRefusal(opened)
-      : lost();
+  // The rights can have changed while no stream was open. Later, a change ends the stream.
+  stream.onopen = followRights;
+  stream.onerror = async () => {
+    const isRefused = opened.readyState === EventSource.CLOSED;
+    opened.close();
+    if (await followRights() || stream !== opened) return;
+    if (isRefused && live.session?.only) await showRefusal(opened);
+    else lost();
+  };
   stream.onmessage = ({ data }) => {
     if (route.view !== live.route.view) scrollTo(0, 0);
     live.frame = JSON.parse(data);

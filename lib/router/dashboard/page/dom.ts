@@ -2,6 +2,7 @@
  * Builds and updates the document. A string always becomes a text node, so nothing that a user wrote is parsed as
  * markup. An update changes only what differs, which keeps focus, selection and scroll positions.
  */
+import { visible } from "./format.ts";
 
 export type Child = Node | string | false | undefined | readonly Child[];
 
@@ -14,7 +15,7 @@ const events = [
 ] as const;
 type Handlers = Partial<Pick<GlobalEventHandlers, typeof events[number]>>;
 
-/** An element with a `key` is only ever updated to an element with the same key. */
+/** An element with a `key` is only ever updated to an element with the same key. The key of a link is its target. */
 type Attributes = Handlers & Record<string, unknown>;
 
 /** Creates an HTML element. `selector` is its tag with its classes: "p.note". */
@@ -59,29 +60,42 @@ function nodesOf(child: Child): Node[] {
   if (child instanceof Node) return [child];
   return typeof child === "object"
     ? child.flatMap(nodesOf)
-    : [new Text(child || "")];
+    : [new Text(visible(child || ""))];
 }
 
-/** Makes the children of `parent` equal to `children`. */
+/** Makes the children of `parent` equal to `children`. The focus stays on its element, or ends with it. */
 export function render(parent: Element, children: Child): void {
-  const wanted = nodesOf(children);
-  const keys = new Set(wanted.map(keyOf));
-  for (const old of [...parent.children]) {
-    if (keyOf(old) !== null && !keys.has(keyOf(old))) old.remove();
+  const focused = document.activeElement as HTMLElement | null;
+  updateChildren(parent, nodesOf(children));
+  // An element loses the focus when it moves.
+  if (focused !== document.activeElement) {
+    focused?.focus({ preventScroll: true });
   }
-  for (const [at, node] of wanted.entries()) {
-    const old = parent.childNodes[at];
-    if (old === undefined) parent.append(node);
-    else if (keyOf(old) !== keyOf(node)) old.before(node);
-    else if (old.nodeName !== node.nodeName) old.replaceWith(node);
-    else if (node instanceof Element) update(old as Element, node);
+}
+
+function updateChildren(parent: Element, wanted: readonly Node[]): void {
+  const unused = Map.groupBy(parent.childNodes, keyOf);
+  const nodes = wanted.map((node) => {
+    const old = unused.get(keyOf(node))?.shift();
+    if (old?.nodeName !== node.nodeName) {
+      old?.remove();
+      return node;
+    }
+    if (node instanceof Element) update(old as Element, node);
     else if (old.nodeValue !== node.nodeValue) old.nodeValue = node.nodeValue;
+    return old;
+  });
+  for (const old of [...unused.values()].flat()) old.remove();
+  let next = parent.firstChild;
+  for (const node of nodes) {
+    if (node === next) next = next.nextSibling;
+    else parent.insertBefore(node, next);
   }
-  while (parent.childNodes.length > wanted.length) parent.lastChild!.remove();
 }
 
 function keyOf(node: Node): string | null {
-  return node instanceof Element ? node.getAttribute("key") : null;
+  if (!(node instanceof Element)) return null;
+  return node.getAttribute("key") ?? node.getAttribute("href");
 }
 
 function update(old: Element & Handlers, wanted: Element & Handlers): void {
@@ -99,5 +113,5 @@ function update(old: Element & Handlers, wanted: Element & Handlers): void {
     old !== document.activeElement
   ) old.value = old.defaultValue;
   for (const name of events) Object.assign(old, { [name]: wanted[name] });
-  render(old, [...wanted.childNodes]);
+  updateChildren(old, [...wanted.childNodes]);
 }

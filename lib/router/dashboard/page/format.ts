@@ -18,7 +18,8 @@ export function rough(value: number): string {
 }
 
 export function rate(perSecond: number): string {
-  return `${rough(Math.round(perSecond * 10) / 10)}/s`;
+  const steps = perSecond < 0.1 ? 100 : 10;
+  return `${rough(Math.round(perSecond * steps) / steps)}/s`;
 }
 
 export function plural(value: number, noun: string): string {
@@ -69,6 +70,14 @@ export function causeFirst(error: string): string {
   const [, code, method, cause] = failedCall.exec(error) ?? [];
   if (cause === undefined) return error;
   return `${cause} (${code ? `${code} in` : "in"} ${method})`;
+}
+
+/** Spells out the characters that set the direction of text. In a name, they would turn the words around it. */
+export function visible(text: string): string {
+  return text.replace(
+    /[\u202a-\u202e\u2066-\u2069]/g,
+    (mark) => `\\u${mark.charCodeAt(0).toString(16)}`,
+  );
 }
 
 export function ago(atMs: number | undefined, nowMs: number): string {

@@ -19,8 +19,8 @@ import {
 import { hrefOf } from "./route.ts";
 import { severityTones } from "./widgets.ts";
 
-/** With an older record, a stage or a pipeline is shown as behind. */
-export const lateMs = 5_000;
+/** With an older record, a stage shows its age. */
+const lateMs = 5_000;
 
 const edgeWidthMin = 1.5;
 const edgeWidthMax = 14;

@@ -2,21 +2,39 @@
  * Loads, replays and discards the dead letters of the view. Their number is live. Their records can be large,
  * so they are loaded only when they may have changed.
  */
-import type { DiscardTally, LetterPage, ReplayTally } from "../types.ts";
-import { call, changed, live } from "./connection.ts";
-import { count, plural } from "./format.ts";
+import type {
+  DiscardTally,
+  Letter,
+  LetterPage,
+  StartedReplay,
+} from "../types.ts";
+import { call, changed, live, LostAnswer } from "./connection.ts";
+import { plural } from "./format.ts";
 import { type Route, searchOf } from "./route.ts";
-import type { Tone } from "./widgets.ts";
+import { confirms, type Tone } from "./widgets.ts";
+
+interface Outcome {
+  readonly tone: Tone;
+  readonly title: string;
+  readonly warnings: readonly string[];
+}
+
+/** The answer to a replay that may overwrite newer data. */
+const needsConfirmation = 409;
 
 /** The records of one route. */
 export interface Listing {
   readonly search: string;
   /** The number of dead letters in the frame at the last load. */
   total: number;
+  /** As in the latest frame. A router that leaves or returns changes the list. */
+  hasAll?: boolean;
   isStale: boolean;
   page?: LetterPage;
+  /** The uncut dead letters whose details were opened, by their selection. */
+  readonly wholes: Map<string, Letter | Error>;
   /** What the last action does or did. */
-  outcome?: { tone: Tone; title: string; warnings: readonly string[] };
+  outcome?: Outcome | undefined;
   isActing?: boolean;
 }
 
@@ -32,10 +50,14 @@ export function followLetters(): void {
     return;
   }
   const search = searchOf(route), total = frame.deadLetters;
-  if (listing?.search !== search) listing = { search, total, isStale: true };
+  if (listing?.search !== search) {
+    listing = { search, total, isStale: true, wholes: new Map() };
+  }
   // New dead letters come first. A flood of them would move the rows away under the pointer.
   const follows = !route.find && !route.before && !listing.page?.hasMore;
   listing.isStale ||= total < listing.total || total > listing.total && follows;
+  listing.isStale ||= listing.hasAll !== frame.hasAllLetters;
+  listing.hasAll = frame.hasAllLetters;
   if (!listing.isStale || isLoading) return;
   listing.total = total;
   void load(listing, route);
@@ -55,6 +77,18 @@ async function load(into: Listing, route: Route): Promise<void> {
   changed();
 }
 
+/** A list has only the first bytes of each record. */
+export async function loadWhole(selection: Route): Promise<void> {
+  const wholes = listing?.wholes;
+  const whole = await call<LetterPage>("letters", selection).then(
+    ({ letters, warnings }) =>
+      letters[0] ?? new Error(warnings[0] ?? "it is gone"),
+    (error: Error) => error,
+  );
+  wholes?.set(searchOf(selection), whole);
+  changed();
+}
+
 export function refresh(): void {
   if (listing) listing.isStale = true;
   changed();
@@ -66,25 +100,48 @@ export async function act(
 ): Promise<void> {
   const shown = listing;
   if (shown === undefined) return;
-  const title = action === "replay" ? "Replaying…" : "Discarding…";
+  const title = action === "replay" ? "Starting the replay…" : "Discarding…";
   shown.outcome = { tone: "calm", title, warnings: [] };
   shown.isActing = true;
   changed();
-  shown.outcome = await call<ReplayTally | DiscardTally>(action, selection, {
-    method: "POST",
-  }).then((tally) => ({
-    tone: tally.warnings.length > 0 ? "bad" as const : "good" as const,
-    title: "discarded" in tally
-      ? `${plural(tally.discarded, "dead letter")} discarded.`
-      : `Replay: ${count(tally.settled)} settled, ${
-        count(tally.failed)
-      } failed.`,
-    warnings: tally.warnings,
-  }), ({ message }) => ({
-    tone: "bad" as const,
-    title: `Cannot ${action}.`,
-    warnings: [message],
-  }));
+  const acting = action === "replay" ? replay(selection) : discard(selection);
+  shown.outcome = await acting.catch((error): Outcome =>
+    error instanceof LostAnswer
+      ? { tone: "warn", title: error.message, warnings: [] }
+      : { tone: "bad", title: `Cannot ${action}.`, warnings: [error.message] }
+  );
   shown.isActing = false;
   refresh();
+}
+
+async function discard(selection: Route): Promise<Outcome> {
+  const { discarded, warnings } = await call<DiscardTally>(
+    "discard",
+    selection,
+    { method: "POST" },
+  );
+  const title = `${plural(discarded, "dead letter")} discarded.`;
+  return { tone: warnings.length > 0 ? "bad" : "good", title, warnings };
+}
+
+/** The list of replays shows the progress, so the outcome says only what this one has left out. */
+async function replay(selection: Route): Promise<Outcome | undefined> {
+  let started: StartedReplay;
+  try {
+    started = await call("replay", selection, { method: "POST" });
+  } catch (error) {
+    const { message, cause } = error as Error;
+    if (cause !== needsConfirmation || selection.force) throw error;
+    if (!confirms(`${message}\nReplay anyway?`)) return undefined;
+    return await replay({ ...selection, force: "true" });
+  }
+  const { settled, failed, inUse, open, warnings } = started;
+  if (warnings.length > 0) {
+    return { tone: "bad", title: "The replay lacks some routers.", warnings };
+  }
+  if (inUse === 0 && settled + failed + open > 0) return undefined;
+  const title = inUse > 0
+    ? `Left to an earlier replay: ${plural(inUse, "dead letter")}.`
+    : "These dead letters are gone.";
+  return { tone: "calm", title, warnings };
 }

@@ -10,11 +10,13 @@ import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { loginStep } from "./login.ts";
 import { ago, causeFirst, count, plural } from "./format.ts";
-import { act, listing, refresh } from "./letter_listing.ts";
+import { act, listing, loadWhole, refresh } from "./letter_listing.ts";
+import { replayNotices } from "./replays.ts";
 import { type Route, searchOf } from "./route.ts";
 import {
   badge,
   type Column,
+  confirms,
   empty,
   heading,
   leftOut,
@@ -37,6 +39,10 @@ const countColumn: Column<LetterGroup> = [
   "number",
 ];
 
+function groupKey({ pipeline, stage, code }: LetterGroup): string[] {
+  return [pipeline, stage, code];
+}
+
 export function lettersView(view: LettersView, nowMs: number): Child {
   const { pipeline, stage, code, reason, before } = live.route;
   const filter = [pipeline, stage, code, reason].filter(Boolean).join(" / ");
@@ -51,6 +57,7 @@ export function lettersView(view: LettersView, nowMs: number): Child {
     h(
       "div.toast",
       { role: "status" },
+      listing && replayNotices(nowMs),
       outcome &&
         notice(
           outcome.tone,
@@ -66,13 +73,21 @@ export function lettersView(view: LettersView, nowMs: number): Child {
   ];
 }
 
+/** An empty list proves nothing if a router has not answered. */
+function none(isKnown: boolean, find = ""): Element {
+  if (!isKnown) return empty("The number of dead letters is unknown.");
+  return empty(find ? "No dead letter has this text." : "No dead letters.");
+}
+
 function counts({ groups }: LettersView): Child {
   return [
-    groups.total === 0 ? empty("No dead letters.") : table(groups.rows, [
-      ...placeColumns,
-      ["Failure", (row) => row.code],
-      countColumn,
-    ]),
+    groups.total === 0
+      ? none(live.frame!.hasAllLetters)
+      : table(groups.rows, groupKey, [
+        ...placeColumns,
+        ["Failure", (row) => row.code],
+        countColumn,
+      ]),
     leftOut(groups),
     notice(
       "calm",
@@ -88,9 +103,10 @@ function records(page: LetterPage, nowMs: number): Child {
   const added = live.frame!.deadLetters - listing!.total;
   return [
     h("div.stack", {}, warnings.map((text) => notice("bad", text))),
-    groups.total === 0
-      ? empty(find ? "No dead letter has this text." : "No dead letters.")
-      : table<ReasonGroup>(groups.rows, [
+    groups.total === 0 ? none(warnings.length === 0, find) : table<ReasonGroup>(
+      groups.rows,
+      (row) => [...groupKey(row), row.reason],
+      [
         ...placeColumns,
         [
           "Reason",
@@ -108,7 +124,8 @@ function records(page: LetterPage, nowMs: number): Child {
         countColumn,
         ["Latest", (row) => ago(row.failedAtMs, nowMs), "number"],
         ["Actions", groupActions, "number"],
-      ]),
+      ],
+    ),
     leftOut(groups),
     h(
       "div.bar",
@@ -165,7 +182,7 @@ function button(
   return h("button", {
     disabled: listing?.isActing,
     onclick: () => {
-      if (question === "" || confirm(question)) void act(action, selection);
+      if (question === "" || confirms(question)) void act(action, selection);
     },
   }, text);
 }
@@ -178,7 +195,9 @@ function letterRow(letter: Letter, nowMs: number): Element {
     `router ${nodeId}`,
   ];
   const selection = { pipeline, id, node: `${nodeId}` };
-  const fields = [["failure", letter.code], ...letter.fields, [
+  const whole = listing?.wholes.get(searchOf(selection));
+  const shown = whole instanceof Error ? letter : whole ?? letter;
+  const fields = [["failure", letter.code], ...shown.fields, [
     "dead letter",
     id,
   ]];
@@ -191,7 +210,7 @@ function letterRow(letter: Letter, nowMs: number): Element {
       h("b", {}, `${pipeline} / ${stage}`),
       h("p", {}, causeFirst(letter.reason)),
       h("span.dim.end", {}, history.join(" · ")),
-      h(
+      letter.isInUse ? badge("calm", "being replayed") : h(
         "span.actions",
         {},
         button("Replay", "replay", selection),
@@ -203,11 +222,13 @@ function letterRow(letter: Letter, nowMs: number): Element {
         ),
       ),
     ),
-    h("pre", {}, letter.payload || "(no payload)"),
+    h("pre", {}, shown.payload || "(no payload)"),
     h(
       "details",
       {},
-      h("summary.dim", {}, "Details"),
+      h("summary.dim", { onclick: () => loadWhole(selection) }, "Details"),
+      whole instanceof Error &&
+        notice("warn", `Cannot load the whole record: ${whole.message}`),
       h(
         "dl",
         {},

@@ -1,6 +1,6 @@
 /** Logs in with a token, and logs out. The page does not keep the token. */
 import type { Session } from "../types.ts";
-import { call, changed, connect } from "./connection.ts";
+import { call, changed, connect, logOut } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { empty, notice } from "./widgets.ts";
 
@@ -17,9 +17,7 @@ export function loginStep(session: Session | undefined): string {
 
 export function loginButton({ name, hasTokens, mayRead }: Session): Child {
   if (name !== undefined) {
-    const onclick = () =>
-      call("logout", {}, { method: "POST" }).then(connect, connect);
-    return h("button", { onclick }, `Log out ${name}`);
+    return h("button", { onclick: logOut }, `Log out ${name}`);
   }
   const onclick = (): void => {
     isOpen = !isOpen;
@@ -58,6 +56,12 @@ async function logIn(event: Event): Promise<void> {
   event.preventDefault();
   const token = `${new FormData(event.target as HTMLFormElement).get("token")}`;
   try {
+    // A header cannot carry other characters.
+    if (!/^[ -~]*$/.test(token.trim())) {
+      throw new Error(
+        "Cannot log in: a token has only ASCII characters. Copy it again",
+      );
+    }
     const headers = { authorization: `Bearer ${token.trim()}` };
     await call("login", {}, { method: "POST", headers });
     isOpen = false;

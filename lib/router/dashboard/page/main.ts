@@ -4,11 +4,12 @@ import { banner } from "./banner.ts";
 import { nodesView, servicesView, sourceView } from "./cluster.ts";
 import { connect, live, narrowScreen, watch } from "./connection.ts";
 import { type Child, h, render } from "./dom.ts";
-import { rough, some, timeOfDay } from "./format.ts";
+import { rough, some, timeOfDay, visible } from "./format.ts";
 import { followLetters } from "./letter_listing.ts";
 import { lettersView } from "./letters.ts";
 import { loginButton, loginForm } from "./login.ts";
 import { followRecords } from "./passing_records.ts";
+import { followReplays } from "./replays.ts";
 import { followFile } from "./pipeline_file.ts";
 import { overview, pipelineView } from "./pipelines.ts";
 import { hrefOf } from "./route.ts";
@@ -33,6 +34,8 @@ function draw(): void {
         "div.stack",
         { role: "alert" },
         refusal && notice("bad", refusal),
+        live.hasLoginEnded &&
+          notice("warn", "Your login has ended. Log in again."),
         isLost &&
           notice(
             "bad",
@@ -74,8 +77,8 @@ function draw(): void {
 function header(): Element {
   const { frame, session, route, isLost } = live;
   const current = tabs.find(({ view }) => view === route.view) ?? tabs[0];
-  document.title = `${route.pipeline ?? current.title} · Conveyor`;
-  const letters = frame?.deadLetters ?? 0;
+  document.title = `${visible(route.pipeline ?? current.title)} · Conveyor`;
+  const tally = frame && letterTally(frame);
   const links = tabs.map(({ key, view, title }) =>
     h(
       "a",
@@ -85,7 +88,7 @@ function header(): Element {
         "aria-keyshortcuts": key,
       },
       title,
-      view === "letters" && letters > 0 && badge("warn", rough(letters)),
+      view === "letters" && tally && badge("warn", tally),
     )
   );
   return h(
@@ -103,6 +106,11 @@ function header(): Element {
     h("button", { onclick: switchTheme }, "Theme"),
     session && loginButton(session),
   );
+}
+
+function letterTally({ deadLetters, hasAllLetters }: Frame): string {
+  if (deadLetters === 0) return hasAllLetters ? "" : "?";
+  return rough(deadLetters) + (hasAllLetters ? "" : "+");
 }
 
 function viewOf({ view, nowMs }: Frame): Child {
@@ -152,7 +160,17 @@ function onKey(event: KeyboardEvent): void {
   event.preventDefault();
 }
 
+/** By the second click of a double click, the first can have moved another thing under the pointer. */
+function dropSecondClick(event: MouseEvent): void {
+  const isAction = (event.target as Element).closest("main :is(a, button)");
+  if (event.detail < 2 || !isAction) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
+addEventListener("click", dropSecondClick, { capture: true });
 addEventListener("changed", followLetters);
+addEventListener("changed", followReplays);
 addEventListener("changed", followFile);
 addEventListener("changed", followRecords);
 addEventListener("changed", followFailures);

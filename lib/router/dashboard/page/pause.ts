@@ -2,7 +2,7 @@
 import type { PipelineGraph, PipelineRow, Switched } from "../types.ts";
 import { call, changed, live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { notice } from "./widgets.ts";
+import { confirms, notice } from "./widgets.ts";
 
 /** The latest press. It has no warnings until the router has answered. */
 let press:
@@ -11,9 +11,10 @@ let press:
 
 export function pauseButton(shown: PipelineGraph): Child {
   const { id: pipeline, enabled } = shown;
-  const question = `Pause ${pipeline}? It then takes no new records.`;
+  const question =
+    `Pause ${pipeline}? It then takes no new records. Pushes are rejected, unless another pipeline takes their source.`;
   const onclick = async (): Promise<void> => {
-    if (enabled && !confirm(question)) return;
+    if (enabled && !confirms(question)) return;
     const into: typeof press = press = { pipeline };
     changed();
     into.warnings = await call<Switched>(enabled ? "pause" : "resume", {
@@ -23,8 +24,9 @@ export function pauseButton(shown: PipelineGraph): Child {
     changed();
   };
   const disabled = press?.pipeline === pipeline && !press.warnings;
+  const key = JSON.stringify([pipeline, enabled]);
   return live.session?.mayOperate &&
-    h("button", { disabled, onclick }, enabled ? "Pause" : "Resume");
+    h("button", { key, disabled, onclick }, enabled ? "Pause" : "Resume");
 }
 
 export function pauseWarnings({ id }: PipelineRow): Child {

@@ -38,7 +38,7 @@ export function fileAndHistory(view: PipelineView, nowMs: number): Child {
   return [
     history.length > 0 && [
       h("h2", {}, "History"),
-      table(history, [
+      table(history, (row) => [row.version, row.change, row.atMs], [
         [
           "Version",
           ({ version, isKept }) =>

@@ -20,7 +20,7 @@ import {
   rate,
   size,
 } from "./format.ts";
-import { graph, isCause, lateMs } from "./graph.ts";
+import { graph, isCause } from "./graph.ts";
 import { passingRecords } from "./passing_records.ts";
 import { pauseButton, pauseWarnings } from "./pause.ts";
 import { fileAndHistory } from "./pipeline_file.ts";
@@ -66,10 +66,12 @@ export function overview(
     plots(trend, nowMs),
     pipelines.total === 0 &&
     empty(
-      live.route.find ? "No pipeline has this text in its id." : [
-        "No pipelines yet. Add one with ",
-        h("code", {}, "conveyor apply -f FILE"),
-      ],
+      live.route.find
+        ? "No pipeline has this text in its id, name or description."
+        : [
+          "No pipelines yet. Add one with ",
+          h("code", {}, "conveyor apply -f FILE"),
+        ],
     ),
     graphs.map((each) =>
       h(
@@ -80,7 +82,7 @@ export function overview(
         bottlenecks(each),
       )
     ),
-    rest.length > 0 && table(rest, [
+    rest.length > 0 && table(rest, (row) => row.id, [
       ["Pipeline", pipelineLink],
       ["State", stateOf],
       ...figureColumns,
@@ -123,7 +125,7 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
     selected && stageFailures(nowMs),
     plots(trend, nowMs, selected && selected.type !== "source"),
     selected && passingRecords(),
-    table(stages, [
+    table(stages, (row) => row.id, [
       [
         "Stage",
         ({ id }) => link({ view: "pipeline", pipeline, stage: id }, id),
@@ -179,7 +181,7 @@ function mirror(
         `Reported ${ago(atMs, nowMs)}.`,
       ),
     ),
-    table(tables.rows, [
+    table(tables.rows, (row) => row.name, [
       ["Table", (row) => row.name],
       ["Phase", ({ phase }) => badge(phaseTones[phase], phase)],
       [
@@ -203,9 +205,10 @@ function pipelineLink({ id }: PipelineRow): Element {
 }
 
 function lettersLink(letters: number, pipeline: string, stage = ""): Child {
-  return letters === 0
-    ? "0"
-    : link({ view: "letters", pipeline, stage }, count(letters));
+  const isKnown = live.frame!.hasAllLetters;
+  if (letters === 0) return isKnown ? "0" : "unknown";
+  const text = isKnown ? count(letters) : `at least ${count(letters)}`;
+  return link({ view: "letters", pipeline, stage }, text);
 }
 
 function stateOf(row: PipelineRow): Child {
@@ -215,25 +218,20 @@ function stateOf(row: PipelineRow): Child {
     : severity === "critical"
     ? "in trouble"
     : "needs attention";
-  const activity = activityOf(row);
+  const activity = activityText(row);
   const tone = activity === "flowing" && !severity ? "good" : "calm";
   return [
     severity && [badge(severityTones[severity], words), " "],
     activity && badge(tone, activity),
+    row.rejected > 0 &&
+    [" ", badge("warn", `${plural(row.rejected, "record")} rejected`)],
   ];
 }
 
-/** A pipeline at rest is not idle if its records have failed, or if a silent router may have some. */
-function activityOf(row: PipelineRow): string {
-  if (!row.enabled) {
-    return row.waiting > 0
-      ? `paused with ${plural(row.waiting, "record")} in flight`
-      : "paused";
-  }
-  if (row.rate > 0) return row.oldestMs >= lateMs ? "behind" : "flowing";
-  if (row.waiting > 0 || row.oldestMs >= lateMs) return "waiting";
-  if (row.severity || row.deadLetters > 0) return "";
-  return live.frame?.missing.total ? "unknown" : "idle";
+function activityText({ activity, waiting }: PipelineRow): string {
+  return activity === "paused" && waiting > 0
+    ? `paused with ${plural(waiting, "record")} in flight`
+    : activity;
 }
 
 function backlog(
@@ -253,13 +251,20 @@ function backlog(
   );
 }
 
+function fillText(fill: PipelineGraph["bufferFill"]): string {
+  if (fill?.oldestMs === undefined) return "";
+  const since = new Date(fill.oldestMs).toLocaleString();
+  return `: ${size(fill.bytes)} of ${
+    size(fill.capacityBytes)
+  }, back to ${since}`;
+}
+
 function summary(shown: PipelineGraph): Child {
   const { id: pipeline, deadLetters, buffer, description, version } = shown;
   const facts = [
     description,
-    shown.enabled &&
     `${count(shown.written)} written, ${count(shown.filtered)} filtered`,
-    buffer && `${buffer} buffer`,
+    buffer && `${buffer} buffer${fillText(shown.bufferFill)}`,
     `version ${version}`,
   ];
   return [

@@ -70,7 +70,7 @@ function stuckRecord(
   if (attempts > 0) facts.push(plural(attempts, "failed attempt"));
   return h(
     "section.card.stuck",
-    {},
+    { key: JSON.stringify([place, recordName]) },
     h(
       "div.bar",
       {},
@@ -101,9 +101,7 @@ function stuckRecord(
 
 function asideButton(record: string): Element {
   const into = selected!, { pipeline, press } = into;
-  const onclick = async ({ detail: clicks }: MouseEvent): Promise<void> => {
-    // By the second click of a double click, the button can belong to the next record.
-    if (clicks > 1) return;
+  const onclick = async (): Promise<void> => {
     const own: typeof press = into.press = { record };
     changed();
     own.outcome = await call("aside", { pipeline, record }, { method: "POST" })

@@ -2,7 +2,7 @@
 import type { Rows, Severity } from "../types.ts";
 import { watch } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { count } from "./format.ts";
+import { count, visible } from "./format.ts";
 import { currentRoute, hrefOf, type Route } from "./route.ts";
 
 export type Tone = "good" | "warn" | "bad" | "calm";
@@ -26,6 +26,10 @@ export function notice(tone: Tone, ...children: Child[]): Element {
 
 export function empty(...children: Child[]): Element {
   return h("p.card.empty", {}, children);
+}
+
+export function confirms(question: string): boolean {
+  return confirm(visible(question));
 }
 
 export function heading(title: Child, ...beside: Child[]): Element {
@@ -65,9 +69,10 @@ export type Column<T> = readonly [
   align?: "number",
 ];
 
-/** On a phone, each row becomes a list of its cells with their heads. */
+/** `keyOf` names what a row is about. On a phone, each row becomes a list of its cells with their heads. */
 export function table<T>(
   rows: readonly T[],
+  keyOf: (row: T) => unknown,
   columns: readonly Column<T>[],
 ): Element {
   const heads = columns.map(([head, , align]) =>
@@ -84,7 +89,13 @@ export function table<T>(
       "table",
       {},
       h("thead", {}, h("tr", {}, heads)),
-      h("tbody", {}, rows.map((row) => h("tr", {}, cellsOf(row)))),
+      h(
+        "tbody",
+        {},
+        rows.map((row) =>
+          h("tr", { key: JSON.stringify(keyOf(row)) }, cellsOf(row))
+        ),
+      ),
     ),
   );
 }

@@ -244,9 +244,10 @@ Deno.test("FileSet reads the rest of a file that was compressed while it was sto
       Deno.removeSync(path);
       append(path, "c\n");
       const starts = async (files: Follower) =>
-        (await files.read()).map((line) => line[0]);
+        (await files.read()).map((line) => line[0]).filter((it) => it !== "o");
       using second = new Follower(`${folder}/${name}`, first.cursor);
       assertEquals(await starts(second), ["a", "b", "c"]);
+      assertEquals(second.records.length, name === "app.log" ? 3 : 30_003);
       using third = new Follower(
         `${folder}/${name}`,
         second.records[0]!.cursor,

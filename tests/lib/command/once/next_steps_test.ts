@@ -19,9 +19,14 @@ function runWith(flags: Readonly<Record<string, string>>, path = "p.yaml") {
 }
 
 Deno.test("advice keeps a path that begins with a dash from becoming a flag", () => {
-  assertEquals(letterSteps(runWith({ wait: "5m" }, "-a.yaml"), "-r", false), [
-    "To replay them: conveyor once ./-a.yaml --wait 5m --replay=-r",
-  ]);
+  assertEquals(
+    letterSteps(runWith({ wait: "5m" }, "-a.yaml"), "-r", {
+      mayStartLate: false,
+    }),
+    [
+      "To replay them: conveyor once ./-a.yaml --wait 5m --replay=-r",
+    ],
+  );
 });
 
 Deno.test("the ways out of a gap name the data directory", () => {

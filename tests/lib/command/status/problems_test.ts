@@ -29,7 +29,7 @@ Deno.test("status --check fails while a problem is open, and its history survive
   assertMatch(stdout, /^Problem at line\/numbers on router 1 \(warning, dead/m);
   assertEquals([code, (await run("status")).code], [1, 0]);
 
-  await run("letters", "discard", "--pipeline", "line");
+  await run("letters", "discard", "--pipeline", "line", "--yes");
   assertEquals((await run("status", "--check")).code, 0);
   await setup.router.close();
   await setup.boot(new URL(setup.url).host);

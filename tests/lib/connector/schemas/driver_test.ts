@@ -331,7 +331,6 @@ Deno.test("a source warns once of a field that its Protobuf schema lacks", async
     await sink.write(payloads);
     assertEquals(await topic.payloads(old), Array(2).fill('{"item":{"a":1}}'));
     assertMatch(topic.warnings.pop()!, /not in the Protobuf schema/);
-    assertEquals(topic.omitted, []);
     assertEquals([await topic.payloads(current), topic.warnings], [
       payloads,
       [],
@@ -339,7 +338,7 @@ Deno.test("a source warns once of a field that its Protobuf schema lacks", async
   }
 });
 
-Deno.test("a field beyond the producer's own schema is an omission, until the user names a schema", async () => {
+Deno.test("a field beyond the producer's own schema is unreadable, until the user names a schema", async () => {
   await using mock = new MockRegistry();
   const registry = { url: mock.url };
   const text = 'syntax = "proto3"; message Item { int32 a = 1; }';
@@ -350,11 +349,7 @@ Deno.test("a field beyond the producer's own schema is an omission, until the us
   const message = topic.messages[0]!;
   const secondField = [0x10, 2];
   message.payload = Uint8Array.of(...message.payload!, ...secondField);
-  assertEquals([await topic.payloads({ registry }), topic.omitted], [[
-    '{"a":1}',
-  ], ["protobuf_field"]]);
-  assertEquals([await topic.payloads(chosen), topic.omitted], [
-    ['{"a":1}'],
-    [],
-  ]);
+  const [refused] = await topic.read({ registry });
+  assertMatch(refused!.metadata!.error!, /the field 2, .* Item .*value_schema/);
+  assertEquals(await topic.payloads(chosen), ['{"a":1}']);
 });

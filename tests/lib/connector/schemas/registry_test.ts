@@ -84,29 +84,42 @@ Deno.test("a sink writes nothing under a rule that transforms, also if its own s
   assertEquals(await sink.write(["{}"]), ["ok"]);
 });
 
-Deno.test("a source reports a rule for fields, and cannot read encrypted bytes", async () => {
-  await using mock = new MockRegistry();
-  const registry = { url: mock.url }, topic = new Topic();
+Deno.test("a source waits at a rule that transforms, until it is named", async () => {
   for (const phase of ["encodingRules", "domainRules"]) {
+    await using mock = new MockRegistry();
+    const registry = { url: mock.url }, topic = new Topic();
     const make = await mock.avro("t-value", "int", {
       ruleSet: { [phase]: [hide] },
     });
     topic.messages.push({ payload: make("1") });
+    await assertWaits(() => topic.read({ registry }), refused, 'rule "hide"');
+    await assertWaits(
+      () => topic.check("source", { registry }),
+      refused,
+      "ignore_rules",
+    );
+    const named = { registry: { ...registry, ignore_rules: ["hide"] } };
+    assertEquals(await topic.check("source", named), []);
+    assertEquals(await topic.payloads(named), ["1"]);
   }
-  const [encrypted, plain] = await topic.read({ registry });
-  assertMatch(
-    encrypted!.metadata!.error!,
-    /schema 1, but it has the rule "hide"/,
-  );
-  assertEquals(textOf(plain!.payload), "1");
-  assertMatch(
-    topic.warnings.join(),
-    /Rule not run: the schema 2 has the rule "hide"/,
-  );
-  assertMatch(
-    `${await topic.check("source", { registry })}`,
-    /can be encrypted/,
-  );
+});
+
+Deno.test("apply refuses a condition, and a stored stage runs on", async () => {
+  await using mock = new MockRegistry();
+  const registry = { url: mock.url }, topic = new Topic();
+  await mock.avro("t-value", "int", {
+    ruleSet: { domainRules: [{ ...hide, kind: "CONDITION", type: "CEL" }] },
+  });
+  for (const side of ["source", "sink"] as const) {
+    await assertWaits(
+      () => topic.check(side, { registry }),
+      refused,
+      "checked",
+    );
+  }
+  await using sink = await topic.open({ registry });
+  assertEquals(await sink.write(["1"]), ["ok"]);
+  assertEquals(await topic.payloads({ registry }), ["1"]);
 });
 
 Deno.test("a sink takes the subject that is associated with the topic of its own cluster", async () => {

@@ -1,15 +1,16 @@
 import { assertEquals } from "@std/assert";
 import {
-  readVerdict,
+  changesData,
+  readRules,
+  type Rule,
   rulesIn,
-  type RuleVerdict,
-  writeVerdict,
+  writeRules,
 } from "../../../../lib/connector/schemas/rules.ts";
 
-const outcome = ({ refusal, warnings }: RuleVerdict) =>
-  refusal ? "refused" : warnings.length > 0 ? "warned" : "quiet";
+const outcome = (rules: readonly Rule[]) =>
+  rules.some(changesData) ? "stops" : rules.length > 0 ? "refused" : "quiet";
 
-Deno.test("each rule that a client must run is refused or reported", () => {
+Deno.test("each rule that a client must run is refused, and a transform also stops a stage", () => {
   const rule = {
     name: "r",
     kind: "TRANSFORM",
@@ -18,15 +19,15 @@ Deno.test("each rule that a client must run is refused or reported", () => {
   };
   // A sink, a source, and a source with a reader's schema.
   const cases: [unknown, string][] = [
-    [{ domainRules: [rule] }, "refused warned warned"],
-    [{ encodingRules: [rule] }, "refused refused refused"],
-    [{ domainRules: [{ ...rule, mode: "WRITE" }] }, "refused quiet quiet"],
-    [{ domainRules: [{ ...rule, mode: "READ" }] }, "quiet warned warned"],
+    [{ domainRules: [rule] }, "stops stops stops"],
+    [{ encodingRules: [rule] }, "stops stops stops"],
+    [{ domainRules: [{ ...rule, mode: "WRITE" }] }, "stops quiet quiet"],
+    [{ domainRules: [{ ...rule, mode: "READ" }] }, "quiet stops stops"],
     [
       { domainRules: [{ ...rule, kind: "CONDITION", mode: "WRITE" }] },
-      "warned quiet quiet",
+      "refused quiet quiet",
     ],
-    [{ migrationRules: [{ ...rule, mode: "UPGRADE" }] }, "quiet quiet warned"],
+    [{ migrationRules: [{ ...rule, mode: "UPGRADE" }] }, "quiet quiet stops"],
     [{ domainRules: [{ ...rule, disabled: true }] }, "quiet quiet quiet"],
     [{ domainRules: [{ ...rule, name: "known" }] }, "quiet quiet quiet"],
     [{ domainRules: [rule], enableAt: "GATEWAY" }, "quiet quiet quiet"],
@@ -36,9 +37,9 @@ Deno.test("each rule that a client must run is refused or reported", () => {
   for (const [ruleSet, expected] of cases) {
     const rules = rulesIn(ruleSet, ["known"]);
     const verdicts = [
-      writeVerdict(rules),
-      readVerdict(rules, false),
-      readVerdict(rules, true),
+      writeRules(rules),
+      readRules(rules, false),
+      readRules(rules, true),
     ];
     assertEquals(
       verdicts.map(outcome).join(" "),

@@ -1,8 +1,14 @@
-import { assertThrows } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
 import { requireTypes } from "../../../../lib/formats/cells/given_types.ts";
 
 Deno.test("requireTypes() refuses only an option without any rule", () => {
   requireTypes(undefined);
   requireTypes(new Map([["n", { type: undefined }]]));
-  assertThrows(() => requireTypes(new Map()), Error, "types: auto");
+  const error = assertThrows(
+    () => requireTypes(new Map()),
+    Error,
+    "types: auto",
+  );
+  assertEquals(error.code, Code.FailedPrecondition);
 });

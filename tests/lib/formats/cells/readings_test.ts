@@ -164,7 +164,7 @@ Deno.test("auto never changes a cell after the sample in silence", async () => {
     ["7", "007", '"007"', "warning"],
     ["7.5", "9,5", '"9,5"', "warning"],
     ["4.1", "4.10", '"4.10"', "warning"],
-    ["$5", "€5", '"€5"', "warning"],
+    ["$5", "€5", "refused", "warningwarning"],
     ["2024-01-31", "soon", '"soon"', "warning"],
     ["2024-01-31", "2024-01-31 13:45", '"2024-01-31T13:45:00"', ""],
     ["", "9,5", "9.5", "note"],
@@ -242,8 +242,8 @@ Deno.test("auto reads the texts of a sheet, and keeps its numbers", async () => 
   const texts = book("1", "2");
   assertEquals((await read(texts)).values, "1|2");
   const late = await read(book(...Array(2_500).fill(1), "NA", "about 2"));
-  assertEquals(late.all.slice(-2), ["null", '"about 2"']);
-  assertEquals(late.warnings.length, 1);
+  assertMatch(late.all.slice(-2).join(), /^null,.*type text, found "about 2"/);
+  assertMatch(late.warnings[0]!, /"c" has a late text/);
   // Excel shows the first as 3.3.
   const sums = await read(book(1.1 * 3, 3.333), { c: "decimal(10,2)" });
   assertMatch(sums.values, /^3\.3\|.*found 3\.333$/);

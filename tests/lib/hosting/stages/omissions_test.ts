@@ -1,5 +1,5 @@
 /** When the problem of an omission ends, over a real state in virtual time. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
 import type { Omission } from "../../../../lib/base/problem.ts";
 import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
@@ -95,7 +95,15 @@ Deno.test("the last notes of a disabled pipeline open no problem", async () => {
 
 Deno.test("the problem of an archive lasts while its source cannot look", async () => {
   const router = new Router();
-  await router.note("compressed_file");
-  assertEquals(await router.openAfter(dayMinutes), ["compressed_file"]);
-  assertEquals(await router.note("compressed_file", { isOver: true }), []);
+  await router.note("unpublished_tables");
+  assertEquals(await router.openAfter(dayMinutes), ["unpublished_tables"]);
+  assertEquals(await router.note("unpublished_tables", { isOver: true }), []);
+});
+
+Deno.test("an advised reset names the source, and not its buffer", () => {
+  const cluster = new NotedMachine(), suffixOf = () => ".to-buffer";
+  const omissions = new Omissions(cluster.clock, cluster.notes(), suffixOf);
+  omissions.note(cluster, stage, { kind: "shared_group" }, "");
+  const [{ nextStep }] = omissions.findings();
+  assertMatch(nextStep, /reset PIPELINE\/STAGE\.to-buffer --to earliest/);
 });

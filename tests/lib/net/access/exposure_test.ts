@@ -52,7 +52,16 @@ Deno.test("each address beyond loopback is refused with what it lacks", () => {
         both,
       ],
       [{ peers: { 1: "a:1", 2: "b:1" } }, "advertiseAddr", both],
-      [{ httpAddr: "0.0.0.0:1" }, "httpAddr", "--tokens disabled"],
+      [{ httpAddr: "0.0.0.0:1" }, "httpAddr", both],
+      [
+        {
+          grpcAddr: "127.0.0.1:1",
+          httpAddr: "0.0.0.0:2",
+          settings: { access: tokens },
+        },
+        "httpAddr",
+        "--tls disabled",
+      ],
       [
         { grpcAddr: "a:1", settings: { grpc: { tls } } },
         "grpcAddr",

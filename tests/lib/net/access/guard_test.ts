@@ -40,7 +40,7 @@ Deno.test("Guard.renew() keeps the old values if the new ones are invalid, and r
   const dial = { ...guard.dial };
   for (
     const [field, renewal] of Object.entries({
-      "access.tokens": { tokens: "nonsense" },
+      "access.tokens": { tokens: `nonsense\n${tokensFor()}` },
       "tls.key": { tls: { ...tls, key: text("client.key") } },
       "tls.clientCa": { tls: { ...tls, clientCa: text("ca.pem") } },
     })
@@ -50,6 +50,21 @@ Deno.test("Guard.renew() keeps the old values if the new ones are invalid, and r
   guard.renew({ tls: pair("client"), nodeToken: "new" });
   assertEquals(dial.tls, pair("client"));
   assertEquals((dial.bearerToken as () => string)(), "new");
+});
+
+Deno.test("Guard.renew() ends a token whose line is gone or invalid, also beside a typo", () => {
+  const guard = new Guard({ access: { tokens: tokensFor() } });
+  const tokens = tokensFor(["viewer", "source"]).replace("viewer", "veiwer");
+  assertEquals(fieldOf(() => guard.renew({ tokens })), "access.tokens");
+  assertEquals(
+    (["operator", "viewer", "source"] as const).map((role) =>
+      guard.access.callerOfToken(tokenOf(role))?.role
+    ),
+    [undefined, undefined, "source"],
+  );
+  assertEquals(guard.tokensFault?.slice(0, 6), "line 1");
+  guard.renew({ tokens: tokensFor() });
+  assertEquals(guard.tokensFault, undefined);
 });
 
 Deno.test("Guard refuses a waiver together with what it waives", () => {

@@ -8,7 +8,7 @@ const open = [
   /\/(Delete|Enable|Disable)Pipeline$/,
   /\/(ResetSource\w+|SkipRefusedRecords|AcceptGaps|Recopy|Trigger)$/,
   /\/(ReadIndex|RenewLeases|PromoteLearner|RemoveNode|TransferLeadership)$/,
-  /\/(GetGroupCalls|GetPendingRecords|GetActivity)$/,
+  /\/(GetGroupCalls|GetPendingRecords)$/,
   // Only a router of a cluster serves these.
   /\.(Founding|RaftTransport)\//,
 ];

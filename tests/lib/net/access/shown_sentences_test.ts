@@ -55,6 +55,7 @@ Deno.test("shownSentence() withholds what 0.1.3 has written about others", () =>
     'The stage cannot work (UNAVAILABLE, service "shop", service "NAME")',
     'Cannot use replication slot "a": it belongs to Conveyor pipeline "NAME". Only for',
     'it belongs to pipeline "NAME"; choose a new name, and the router creates the stream',
+    'Cannot mirror table "a" to "b": stage NAME/out keeps the copy of "c" there',
   ];
   const ofSeveral = [
     "no working replica has all partitions of: shop, NAME",

@@ -51,6 +51,8 @@ function letterTest(name: string, test: (site: Site) => Promise<void>): void {
   });
 }
 
+const dayMs = 24 * 60 * 60_000;
+const ageOf = () => 30 * dayMs;
 const sizes = [0, 100, 39_999, 40_001, 64_000, 200_000, 3_000_000];
 
 letterTest(
@@ -199,12 +201,14 @@ letterTest(
 letterTest(
   "KvDeadLetters hides expired dead letters and then removes them",
   async ({ open, time }) => {
-    await using letters = await open({ ageMs: 60_000 });
+    await using letters = await open({
+      ageOf: (id) => id === "brief" ? 5_000 : 60_000,
+    });
     await time.advance(clockTrustMs);
     const lastFailureMs = time.nowMs();
     await letters.put([letter(1, { lastFailureMs })], unbounded);
     await letters.put(
-      [letter(2, { lastFailureMs })],
+      [letter(2, { lastFailureMs, pipelineId: "brief" })],
       { ...unbounded, ageMsMax: 5_000 },
     );
     const [, second] = await Array.fromAsync(letters.list());
@@ -228,7 +232,7 @@ letterTest(
       monotonicMs: time.monotonicMs,
     };
     {
-      await using letters = await open({ clock });
+      await using letters = await open({ clock, ageOf });
       const lastFailureMs = clock.nowMs();
       await letters.put([letter(1, { lastFailureMs })], unbounded);
       await time.advance(clockTrustMs);
@@ -240,7 +244,7 @@ letterTest(
       assertEquals(await marks(letters), [1]);
     }
     wall.aheadMs = aheadMs;
-    await using letters = await open({ clock });
+    await using letters = await open({ clock, ageOf });
     await time.advance(clockTrustMs - letterSweepMs);
     assertEquals(await marks(letters), [1]);
     // By now the clock counts as correct.
@@ -252,7 +256,7 @@ letterTest(
 letterTest(
   "KvDeadLetters keeps a dead letter from a machine whose clock is behind",
   async ({ open, time }) => {
-    await using letters = await open();
+    await using letters = await open({ ageOf });
     await time.advance(clockTrustMs);
     await letters.put([letter(1, { lastFailureMs: 0 })], unbounded);
     await time.advance(letterSweepMs);
@@ -263,7 +267,7 @@ letterTest(
 letterTest(
   "KvDeadLetters keeps a dead letter during its replay, and updates it if the replay fails",
   async ({ open, time }) => {
-    await using letters = await open();
+    await using letters = await open({ ageOf });
     await letters.put([letter(1, { bytes: 90_000 }), letter(2)], unbounded);
     const [first, second] = await Array.fromAsync(letters.list());
     assert(letters.hold(first!.id) && letters.hold(second!.id));
@@ -356,14 +360,19 @@ letterTest(
 );
 
 letterTest(
-  "KvDeadLetters.put() fails with onKept, and its repeat stores nothing twice",
+  "KvDeadLetters.put() fails with afterKeep, and its repeat stores nothing twice",
   async ({ open }) => {
     await using letters = await open();
     const failed = [letter(1)], told: string[] = [];
-    letters.onKept = (ids) =>
-      told.push(...ids) > 1
-        ? Promise.resolve()
-        : Promise.reject(new Error("no majority"));
+    letters.cluster = {
+      beforeKeep: () => Promise.resolve(),
+      afterDelete: () => Promise.resolve(),
+      confirmDeletions: () => Promise.resolve(),
+      afterKeep: (ids) =>
+        told.push(...ids) > 1
+          ? Promise.resolve()
+          : Promise.reject(new Error("no majority")),
+    };
     await assertRejects(
       () => letters.put(failed, unbounded),
       Error,
@@ -566,7 +575,7 @@ letterTest(
   "KvDeadLetters warns of dead letters before they expire, and counts them afterwards",
   async ({ open, time }) => {
     const ageMs = 2 * clockTrustMs;
-    await using letters = await open({ ageMs });
+    await using letters = await open({ ageOf: () => ageMs });
     const lastFailureMs = time.nowMs();
     await letters.put(
       [1, 2].map((n) => letter(n, { lastFailureMs })),
@@ -592,5 +601,32 @@ letterTest(
     await letters.put([letter(3, { lastFailureMs: time.nowMs() })], unbounded);
     await time.advance(ageMs);
     await reaches(0, 3);
+  },
+);
+
+letterTest(
+  "KvDeadLetters lets a dead letter expire only while its pipeline has an age, whatever time is stored",
+  async ({ open, time }) => {
+    let ageMs: number | undefined;
+    await using letters = await open({ ageOf: () => ageMs });
+    // The first has the 30 days that were once the default.
+    const lastFailureMs = time.nowMs() - 31 * dayMs;
+    const expiresAtMs = lastFailureMs + 30 * dayMs;
+    await letters.put([
+      letter(1, { lastFailureMs, expiresAtMs }),
+      letter(2, { lastFailureMs: time.nowMs() }),
+    ], unbounded);
+    await time.advance(2 * clockTrustMs);
+    const left = async (age: number | undefined) => {
+      ageMs = age;
+      await letters.expiry.removeExpired();
+      assertEquals(letters.count, (await marks(letters)).length);
+      return await marks(letters);
+    };
+    assertEquals(await left(undefined), [1, 2]);
+    assertEquals((await letters.stats()).expiring, undefined);
+    assertEquals(await left(90 * dayMs), [1, 2]);
+    assertEquals(await left(30 * dayMs), [2]);
+    assertEquals(await left(clockTrustMs), []);
   },
 );

@@ -18,6 +18,25 @@ Deno.test("reasonOf() removes the values of a record, and keeps names", () => {
   }
 });
 
+Deno.test("reasonOf() keeps errors in brackets and the statuses of HTTP apart", () => {
+  const expected = {
+    '{"error":"no stock","order":17}': '{"error":"no stock","order":…}',
+    '{\n  "error": "bad address"\n}': '{ "error": "bad address" }',
+    "[billing] card 4111 declined": "[billing] card … declined",
+    '{"status":409}': '{"status":409}',
+    'Cannot call "/a.Sink/Write": [db] locked': "[db] locked",
+    "https://crm answered 400: no": "https://crm answered 400: no",
+    'https://crm answered 409: {"error":"taken"}':
+      'https://crm answered 409: … "taken"',
+    "Error: HTTP 400 for order 409": "Error: HTTP 400 for order …",
+    'Refused: {"id":7,"message":"no stock"}': 'Refused: … "no stock"',
+    '"no stock"': '"no stock"',
+  };
+  for (const [message, reason] of Object.entries(expected)) {
+    assertEquals(reasonOf(message), reason);
+  }
+});
+
 Deno.test("reasonOf() gives long values of any length the same reason", () => {
   assertEquals(
     reasonOf(`Too long: "${"a".repeat(5_000)}"`),

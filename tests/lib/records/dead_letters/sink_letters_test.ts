@@ -47,7 +47,7 @@ function sinkOf(
   const services = { pick: () => instance, source: () => undefined };
   const letters = new SinkLetters(
     services as unknown as ServiceDirectory,
-    letterEnvelopes(1, systemClock),
+    letterEnvelopes(1, systemClock, { pipelines: new Map() }),
   );
   return { calls, letters };
 }

@@ -11,6 +11,7 @@ Deno.test("resolveFlowOptions() lowers the default for one source to the limit f
   assertEquals(bounds, {
     recordsMax: 10,
     bytesMax: 1_000,
+    recordBytesMax: 1_000,
     reserveRecords: 10,
     reserveBytes: 1_000,
     sourceRecordsMax: 10,

@@ -274,12 +274,12 @@ Deno.test("Flow.replayFirst() refuses missing pipelines and stages, malformed re
   };
   assertEquals(
     await refusal({}),
-    'NotFound: Cannot replay dead letter: no stage "archive" of pipeline "orders" is enabled',
+    'NotFound: Cannot replay dead letter: no pipeline "orders" is enabled',
   );
   world.flow.setPipeline(straight());
   assertEquals(
     await refusal({ stageId: "attic" }),
-    'NotFound: Cannot replay dead letter: no stage "attic" of pipeline "orders" is enabled',
+    `NotFound: Cannot replay dead letter: pipeline "orders" has no stage "attic" any more. Replay it with --from-source, which sends the source's record through all stages`,
   );
   assert(
     (await refusal({ record: Uint8Array.of(255) })).startsWith("DataLoss"),

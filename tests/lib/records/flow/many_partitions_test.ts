@@ -217,12 +217,18 @@ Deno.test("Flow frees the session of an ended producer, and still finds its repe
 
 Deno.test("Sources forgets the producers that left first, if the memory limit has no room for all", () => {
   let nowMs = 0;
-  const options = resolveFlowOptions({}, boundsWithin(256 * 2 ** 20));
+  const options = resolveFlowOptions(
+    { partitionsTrackedMax: 20_000 },
+    boundsWithin(256 * 2 ** 20),
+  );
   const ports = {
     clock: { monotonicMs: () => nowMs },
     offsets: { committed: () => undefined },
   };
-  const sources = new Sources({ options, ports } as unknown as FlowContext);
+  const sources = new Sources(
+    { options, ports } as unknown as FlowContext,
+    { entriesFor: () => [] },
+  );
   const source = sources.get("orders", "")!;
   const use = (n: number) =>
     sources.setFresh(sources.window(source, freshPartitionMin + n)!, true);
@@ -233,4 +239,31 @@ Deno.test("Sources forgets the producers that left first, if the memory limit ha
     sources.known(source, freshPartitionMin + n)
   );
   assertEquals([kept, sources.partitions], [[0, 3], 12_288]);
+});
+
+Deno.test("Sources keeps a reserve that neither one source nor names without a pipeline can use up", () => {
+  const options = resolveFlowOptions({}, boundsWithin(256 * 2 ** 20));
+  const ports = {
+    // No second passes, so idle partitions are removed only once.
+    clock: { monotonicMs: () => 0 },
+    offsets: { committed: () => undefined },
+  };
+  const sources = new Sources(
+    { options, ports } as unknown as FlowContext,
+    {
+      entriesFor: ({ sourceId }) => Array(sourceId.startsWith("stray") ? 0 : 1),
+    },
+  );
+  const opened = (sourceId: string, count: number) => {
+    const source = sources.get(sourceId, "")!;
+    for (let n = 0; n < count; n++) sources.window(source, n);
+    return source.partitions;
+  };
+  assertEquals(opened("devices", 30_000), 12_288);
+  assertEquals(opened("stray", 10), 0);
+  assertEquals(opened("sensors", 30_000), 768);
+  assertEquals(opened("orders", 10), 10);
+  for (let n = 0; n < 30_000; n++) sources.get(`stray-${n}`, "");
+  assertEquals([...sources.all()].length, 12_288);
+  assert(sources.get("payments", ""));
 });

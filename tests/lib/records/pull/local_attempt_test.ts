@@ -40,6 +40,7 @@ async function eventsOf(size: number, usefulBytes: number): Promise<string[]> {
       bounds: {
         recordsMax: most,
         bytesMax: most,
+        recordBytesMax: most,
         sourceRecordsMax: most,
         sourceBytesMax: most,
         reserveRecords: 0,

@@ -47,7 +47,7 @@ Deno.test("Dashboard refuses foreign origins and bad input, and does not delay t
       assertMatch(await replay("pipeline=p", origin), /^403 The Origin header/);
     }
     assertMatch(await ask("/api/replay?pipeline=p"), /^404/);
-    assertMatch(await replay("pipeline=p", url), /^200 {"settled":0/);
+    assertMatch(await replay("pipeline=p", url), /^200 {.*"settled":0/);
     assertMatch(await replay("", url), /^400 .*must name a pipeline/);
     assertMatch(await replay("pipeline=p&node=x", url), /^400 .*node.*"x"/);
     assertMatch(await replay("pipeline=p&node=9", url), /Router 9 failed/);

@@ -38,10 +38,10 @@ Deno.test("requestLimit() refuses and counts a foreign name", () => {
   assertEquals(guard.callsWithoutRole, 1);
 });
 
-Deno.test("requestLimit() serves and counts a foreign name while tokens are optional", () => {
+Deno.test("requestLimit() refuses a foreign name also while tokens are optional", () => {
   const { guard, tail } = setup(false);
-  const { reach, holds } = tail("payroll");
-  assertEquals([reach, holds(limited), holds(full)], [undefined, true, true]);
+  assertEquals(`${tail("shop").reach?.patterns}`, "shop*");
+  assertThrows(() => tail("payroll"), Error, "is limited to shop*");
   assertEquals(guard.callsWithoutRole, 1);
 });
 

@@ -4,7 +4,7 @@ import { Series } from "../../../../lib/router/dashboard/series.ts";
 Deno.test("Series keeps one hour of points, in order even if the clock is set back", () => {
   const series = new Series(true);
   for (let n = 1; n <= 400; n++) {
-    series.addFinished(50, 10, [50]);
+    series.addFinished(50, [50]);
     series.addPoint(n * 10_000, 10);
   }
   assertEquals(series.trend.points.length, 360);
@@ -22,7 +22,7 @@ Deno.test("Series keeps one hour of points, in order even if the clock is set ba
 
 Deno.test("Series shows a latency until the second point after its records", () => {
   const series = new Series(false);
-  series.addFinished(1, 2, [1]);
+  series.addFinished(1, [1]);
   series.addPoint(1, 10);
   assertEquals(series.figures.p50Ms, 0.5);
   series.addPoint(2, 10);

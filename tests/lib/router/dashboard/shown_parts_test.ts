@@ -57,7 +57,8 @@ Deno.test("shownSurvey() has only the team's letters and warnings, and the sum o
   const traffic = new Traffic(() => undefined);
   for (const [id, n] of Object.entries({ shop: 1, "shop-2": 2, zebra: 40 })) {
     const series = new PipelineTraffic(true);
-    series.addFinished(n, 1, []);
+    series.addFinished(n, []);
+    series.endSurvey(1);
     series.addWaiting(n, n);
     series.addLag({ amount: n, unit: "bytes" }, 0);
     series.addPoint(5, 1);
@@ -71,6 +72,8 @@ Deno.test("shownSurvey() has only the team's letters and warnings, and the sum o
   });
   const survey = {
     traffic,
+    routers: new Map(),
+    hasAllLetters: false,
     trend: traffic.cluster.trend,
     letters: [group("shop"), group("zebra")],
     missing: ["router 2", "sidecar shop-1", "sidecar zebra-1"],
@@ -85,6 +88,8 @@ Deno.test("shownSurvey() has only the team's letters and warnings, and the sum o
   const now = { rate: 3, waiting: 3, oldestMs: 2, p50Ms: null, p99Ms: null };
   assertEquals({ ...shownSurvey(survey, reach) }, {
     traffic,
+    routers: new Map(),
+    hasAllLetters: false,
     trend: {
       now,
       lags: [{ amount: 3, unit: "bytes" }],

@@ -6,7 +6,7 @@ import {
 } from "../../../../lib/router/dashboard/traffic.ts";
 import { idleStatus } from "../../../../lib/router/handlers/stage_status.ts";
 
-const stages = new Map([["in", true], ["constructor", false]]);
+const stages = new Map([["in", "orders"], ["constructor", ""]]);
 
 function report(records: number, id = "p"): Report {
   const status = { ...idleStatus, recordsProcessed: BigInt(records) };
@@ -31,7 +31,7 @@ Deno.test("Traffic sums processes, and has no spike when one joins, leaves or re
     traffic.add(new Map(Object.entries(reports)), at, 2);
     const source = traffic.pipelines.get("p")?.stages.get("in");
     assertEquals(traffic.cluster.figures.rate, rate);
-    assertEquals(source?.edgeRates.get("constructor") ?? 0, rate);
+    assertEquals(source?.edgeRates.get("constructor")?.perSecond ?? 0, rate);
   }
   assertEquals(traffic.cluster.figures.waiting, 6);
 });

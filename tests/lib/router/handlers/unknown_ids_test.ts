@@ -30,6 +30,7 @@ type Requests = { readonly [name: string]: Record<string, unknown> };
 /** These methods need a known id. */
 const refused: Requests = {
   resetSourceOffset: { sourceId },
+  resetSourceForSinks: { sourceId, sinks: ["out"] },
   resetSourceToTime: { sourceId, time: "2026-01-31T08:00:00Z" },
   deregister: { serviceId, registrationId: "r" },
   joinGroup: { serviceId, groupId },

@@ -93,8 +93,16 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   // The tests of neighbours cover the finder of these two.
   source_starved: ({ is }) =>
     is.finder = () => [{ kind: "source_starved", text: "It has no room" }],
+  // The tests of held and paused pipelines cover the finders of these two.
+  source_held: ({ is }) =>
+    is.finder = () => [{ kind: "source_held", text: "It gets no acks" }],
+  pushed_while_paused: ({ is }) =>
+    is.finder = () => [{ kind: "pushed_while_paused", text: "It rejects" }],
   room_short: ({ is }) =>
     is.finder = () => [{ kind: "room_short", text: "Little is left" }],
+  // `integration/limits` covers its finder.
+  clients_refused: ({ is }) =>
+    is.finder = () => [{ kind: "clients_refused", text: "The port is full" }],
   table_left_out: (world) => world.storeTables({ ...table, phase: "left out" }),
   table_waiting: (world) => world.storeTables({ ...table, phase: "queued" }),
   table_unfollowed: (world) => {
@@ -128,6 +136,8 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   },
   records_never_taken: ({ is, flow: { counters } }) =>
     is.goesOn = () => counters.rejected = ++counters.neverTaken,
+  dead_letters_half_full: ({ is }) =>
+    is.counts = [{ ...source, count: 50_000 }],
   dead_letters_expiring: ({ is }) => {
     is.counts = [{ ...source, count: 1 }];
     is.expiry.expiring.set("orders", { firstMs: 1 });
@@ -146,11 +156,14 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     world.source().push(orders(1, 50));
   },
   source_behind: ({ is }) => is.lag.ageMs = 3_600_000n,
+  buffer_filling: ({ is }) =>
+    is.lag.buffer = { bytes: 80n, waitingBytes: 76n, capacityBytes: 100n },
   lag_unknown: ({ is }) => is.lag.error = secret,
   records_rejected: ({ is, flow }) =>
     is.goesOn = () => flow.counters.rejected++,
   certificate: ({ is, time }) =>
     is.expiries = [{ use: "server", atMs: time.nowMs() + 86_400_000 }],
+  tokens_invalid: ({ is }) => is.tokensFault = "line 2 must begin with a role",
   calls_without_role: ({ is }) => is.goesOn = () => is.callsWithoutRole++,
   overloaded: ({ is }) => is.usualLagMs = 500,
 };
@@ -192,7 +205,9 @@ for (const kind of Object.keys(problemKinds) as ProblemKind[]) {
         .map(({ level }) => level);
     causes[kind](world);
     world.time.pass(11 * minuteMs);
-    const others = kind === "dead_letters_expiring" ? ["dead_letters"] : [];
+    const others = /^dead_letters_(expiring|half_full)$/.test(kind)
+      ? ["dead_letters"]
+      : [];
     assertShown(world, [kind, ...others]);
     assertEquals(logged(), kind === "gap" ? ["warn", "warn"] : ["warn"]);
     assertEquals(rulesFor(kind).length, 1);

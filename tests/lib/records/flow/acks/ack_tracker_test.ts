@@ -29,6 +29,7 @@ class Setup {
     reserveBytes: 0,
     recordsMax: 1e6,
     bytesMax: 1e9,
+    recordBytesMax: 1e9,
     sourceRecordsMax: 1e6,
     sourceBytesMax: 1e9,
   });

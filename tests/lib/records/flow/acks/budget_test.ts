@@ -11,6 +11,7 @@ import { resolveFlowOptions } from "../../../../../lib/records/flow/flow_options
 const bounds = {
   recordsMax: 100,
   bytesMax: 1_000,
+  recordBytesMax: 1_000,
   sourceRecordsMax: 30,
   sourceBytesMax: 400,
   reserveRecords: 0,

@@ -10,6 +10,7 @@ function crowded(): { budget: Budget; next: NextBatch; own: SourceAccount } {
   const budget = new Budget({
     recordsMax: 1_000,
     bytesMax: 1_000,
+    recordBytesMax: 1_000,
     sourceRecordsMax: 1_000,
     sourceBytesMax: 1_000,
     reserveRecords: 1_000,

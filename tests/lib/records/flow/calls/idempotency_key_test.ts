@@ -63,3 +63,8 @@ Deno.test("extendedKey() distinguishes records that share a key", () => {
   assertEquals(new Set(keys).size, 3);
   for (const key of keys) assert(key.startsWith("0102032f"), key);
 });
+
+Deno.test("extendedKey() makes the keys that sinks have stored", () => {
+  const { written } = extendedKey(Uint8Array.of(0x61), 0x1a_09cd_f234_56b8);
+  assertEquals(new TextDecoder().decode(written), "a/1a09cdf23456b8");
+});

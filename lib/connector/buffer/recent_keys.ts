@@ -1,0 +1,139 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Recognises records that were written to a partition twice, by their idempotency keys. Message ids
+ * cannot do that, because a source that sends records again forms other batches.
+ */
+import { grown } from "../../../proto/record_ids.ts";
+import { crc32cIn } from "../../base/crc32c.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { bufferRepeatKeyBytesMax, bufferRepeatMs } from "./limits.ts";
+
+/** Keeps two generations of keys, each with the checksum of its payload, and drops the older one whole. */
+export class RecentKeys {
+  readonly #keysMax: number;
+  #older = new Generation();
+  #newer = new Generation();
+  #newerSinceMs = 0;
+
+  constructor(keysMax: number) {
+    this.#keysMax = keysMax;
+  }
+
+  /**
+   * Remembers a record that the buffer stored at `atMs`. Its idempotency key lies between `start` and `end`.
+   * Returns true if it is a repeat.
+   */
+  isRepeat(
+    view: DataView,
+    start: number,
+    end: number,
+    checksum: number,
+    atMs: number,
+  ): boolean {
+    if (end - start > bufferRepeatKeyBytesMax) return false;
+    const ageMs = atMs - this.#newerSinceMs;
+    if (ageMs > bufferRepeatMs || this.#newer.size >= this.#keysMax) {
+      this.#turn(ageMs);
+      this.#newerSinceMs = atMs;
+    }
+    const newer = this.#newer, older = this.#older;
+    const hash = crc32cIn(view, start, end) | 0;
+    const entry = newer.find(hash, view, start, end);
+    // After a reset of its offsets, a source can use a number again for another record.
+    if (entry > 0) return newer.swapChecksum(entry, checksum) === checksum;
+    const old = older.find(hash, view, start, end);
+    if (old > 0 && older.checksum(old) === checksum) return true;
+    newer.add(hash, view, start, end, checksum);
+    return false;
+  }
+
+  /** A busy partition uses the memory of its older generation again, and a quiet one frees it. */
+  #turn(ageMs: number): void {
+    const next = ageMs > bufferRepeatMs
+      ? new Generation()
+      : this.#older.clear();
+    this.#older = ageMs > 2 * bufferRepeatMs ? new Generation() : this.#newer;
+    this.#newer = next;
+  }
+}
+
+/** A hash table that makes no object for a key. Its entries count from 1. */
+class Generation {
+  size = 0;
+  /** Pairs of a hash and an entry. At most half of them are used. */
+  #slots: Int32Array = new Int32Array(2 * 16);
+  readonly #keys = new ByteWriter();
+  /** By entry: the end of its key, and its checksum. */
+  #ends: Uint32Array = new Uint32Array(16);
+  #checksums: Uint32Array = new Uint32Array(16);
+
+  /** The entry with this key, or 0. */
+  find(hash: number, view: DataView, start: number, end: number): number {
+    const slots = this.#slots, mask = slots.length - 2;
+    for (let at = hash & mask;; at = at + 2 & mask) {
+      const entry = slots[at + 1]!;
+      if (entry === 0) return 0;
+      if (slots[at] === hash && this.#has(entry, view, start, end)) {
+        return entry;
+      }
+    }
+  }
+
+  add(
+    hash: number,
+    view: DataView,
+    start: number,
+    end: number,
+    checksum: number,
+  ): void {
+    const entry = ++this.size;
+    if (4 * entry > this.#slots.length) this.#grow();
+    this.#ends[entry] = this.#keys.range(view, start, end).length;
+    this.#checksums[entry] = checksum;
+    this.#place(hash, entry);
+  }
+
+  checksum(entry: number): number {
+    return this.#checksums[entry]! | 0;
+  }
+
+  /** Returns the earlier checksum. */
+  swapChecksum(entry: number, checksum: number): number {
+    const earlier = this.checksum(entry);
+    this.#checksums[entry] = checksum;
+    return earlier;
+  }
+
+  clear(): this {
+    this.#slots.fill(0);
+    this.size = this.#keys.length = 0;
+    return this;
+  }
+
+  #has(entry: number, view: DataView, start: number, end: number): boolean {
+    const { bytes } = this.#keys, own = this.#ends[entry - 1]!;
+    if (this.#ends[entry]! - own !== end - start) return false;
+    for (let i = 0; i < end - start; i++) {
+      if (bytes[own + i] !== view.getUint8(start + i)) return false;
+    }
+    return true;
+  }
+
+  #place(hash: number, entry: number): void {
+    const slots = this.#slots, mask = slots.length - 2;
+    let at = hash & mask;
+    while (slots[at + 1] !== 0) at = at + 2 & mask;
+    slots[at] = hash;
+    slots[at + 1] = entry;
+  }
+
+  #grow(): void {
+    const slots = this.#slots;
+    this.#slots = new Int32Array(2 * slots.length);
+    this.#ends = grown(this.#ends, slots.length / 2 + 1);
+    this.#checksums = grown(this.#checksums, slots.length / 2 + 1);
+    for (let at = 0; at < slots.length; at += 2) {
+      if (slots[at + 1] !== 0) this.#place(slots[at]!, slots[at + 1]!);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+/** Starts a replay for the page, and lists the replays of all routers. */
+import type { ReplayJob } from "../../../proto/messages/dead_letters.ts";
+import { asConveyorError, ConveyorError } from "../../base/errors.ts";
+import type { LogFields } from "../../base/log.ts";
+import { inTime } from "../../base/pause.ts";
+import { msOf } from "../../base/wire_time.ts";
+import type { Reach } from "../../net/access/reach.ts";
+import { shownSentence } from "../../net/access/shown_sentences.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
+import { forceField } from "../../plan/replay_harms.ts";
+import { plainSearch } from "../letters/cluster_letter_handler.ts";
+import { ofPipeline } from "./cluster_letters.ts";
+import { filterOf, filtersOf, onRouters } from "./letter_selection.ts";
+import { replayAnswerMs } from "./limits.ts";
+import type { Places } from "./places.ts";
+import type { Query } from "./query.ts";
+import type { ReplayList, ReplayView, StartedReplay } from "./types.ts";
+
+/**
+ * Replays the dead letters that the query selects. The answer waits a moment, so that a short replay has its end in
+ * it. FailedPrecondition asks the question that `force=true` confirms.
+ */
+export async function replayLetters(
+  places: Places,
+  query: Query,
+  by: CallContext,
+  selection: LogFields,
+): Promise<StartedReplay> {
+  const { signal, reach } = by;
+  const { ids, warnings } = await ofPipeline(places, query, signal, reach);
+  const searches = [...ids].flatMap(([nodeId, own]) =>
+    filtersOf(own).map((filter) => ({
+      ...plainSearch,
+      filter: { ...filter, nodeId: BigInt(nodeId) },
+    }))
+  );
+  const force = query.text(forceField) === "true";
+  const order = { searches, force, selection };
+  const job = await places.replayJobs
+    .start({ ...order, fromSource: false, isFollowed: false }, by)
+    .catch((error) => Promise.reject(asQuestion(error)));
+  await inTime(replayAnswerMs, job.ended);
+  return { ...viewOf(job.progress, reach), warnings };
+}
+
+export async function listReplays(
+  places: Places,
+  query: Query,
+  { signal: closing, reach }: CallContext,
+): Promise<ReplayList> {
+  const filter = { ...filterOf([]), pipelineId: query.text("pipeline") };
+  const replays: ReplayView[] = [];
+  const ask = async (nodeId: number, signal: AbortSignal): Promise<void> => {
+    const jobs = await places.replays(nodeId, filter, { signal, reach });
+    replays.push(...jobs.map((job) => viewOf(job, reach)));
+  };
+  const warnings = await onRouters(places.routerIds, closing, ask);
+  return { replays: replays.sort((a, b) => b.startMs - a.startMs), warnings };
+}
+
+/** The page has no flags, so it gets only the harm. */
+function asQuestion(cause: unknown): unknown {
+  const { code, details } = asConveyorError(cause);
+  const harm = details.find(({ field }) => field === forceField);
+  return harm ? new ConveyorError(code, `The ${harm.description}.`) : cause;
+}
+
+function viewOf(job: ReplayJob, reach: Reach | undefined): ReplayView {
+  const reasons = [job.stopReason, job.errorMessage].filter(Boolean);
+  return {
+    id: job.replayId,
+    pipelines: job.pipelineIds,
+    author: job.author,
+    startMs: msOf(job.started) ?? 0,
+    endMs: msOf(job.ended),
+    settled: Number(job.settled),
+    failed: Number(job.failed),
+    inUse: Number(job.inUse),
+    open: Number(job.open),
+    reasons: reasons.map((reason) => shownSentence(reason, reach)),
+  };
+}

@@ -1,0 +1,31 @@
+// Pure
+/** A view for a browser without the right to see records. service_words.ts has the rule. */
+import {
+  errorWithoutWords,
+  troubleWithoutWords,
+} from "../../net/access/service_words.ts";
+import type { PipelineGraph, View } from "./types.ts";
+
+/** The view of services mixes errors with other texts, so it leaves out the words itself. */
+export function viewWithoutWords(view: View): View {
+  switch (view.kind) {
+    case "overview":
+      return { ...view, graphs: view.graphs.map(graphWithoutWords) };
+    case "pipeline":
+      return { ...view, graph: graphWithoutWords(view.graph) };
+    default:
+      return view;
+  }
+}
+
+function graphWithoutWords(graph: PipelineGraph): PipelineGraph {
+  const stages = graph.stages.map((stage) => ({
+    ...stage,
+    lagError: errorWithoutWords(stage.lagError),
+    troubles: stage.troubles.map(({ reason, places }) => ({
+      reason: troubleWithoutWords(reason),
+      places,
+    })),
+  }));
+  return { ...graph, stages };
+}

@@ -1,0 +1,48 @@
+/** Finds the paused pipelines whose producers still push. */
+import type { Clock } from "../../base/clock.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { rejectedPushMs } from "../../monitor/limits.ts";
+import type { Finder } from "../../monitor/problems/finding.ts";
+import { Growth } from "../../monitor/problems/growth.ts";
+import type { UntakenPushes } from "../../records/flow/untaken_pushes.ts";
+
+type PausedState = Pick<State, "pipelines" | "sourceIdsOf">;
+
+/** The records that this router has rejected since a pause, by the id of the paused pipeline. */
+export function rejectedWhilePaused(
+  state: PausedState,
+  counts: UntakenPushes["bySource"],
+): ReadonlyMap<string, number> {
+  const sums = new Map<string, number>();
+  if (counts.size === 0) return sums;
+  for (const pipeline of state.pipelines.list()) {
+    if (pipeline.enabled) continue;
+    const records = state.sourceIdsOf(pipeline)
+      .reduce((sum, id) => sum + (counts.get(id)?.records ?? 0), 0);
+    if (records > 0) sums.set(pipeline.pipelineId, records);
+  }
+  return sums;
+}
+
+export function pausedPushFinder(
+  state: PausedState,
+  untaken: UntakenPushes,
+  clock: Clock,
+): Finder {
+  const growth = new Growth(clock, rejectedPushMs);
+  return function* () {
+    const recent = new Map(
+      [...untaken.bySource].filter(([, count]) =>
+        growth.isRecent(count, count.records)
+      ),
+    );
+    for (const [pipeline, records] of rejectedWhilePaused(state, recent)) {
+      yield {
+        kind: "pushed_while_paused",
+        pipeline,
+        text: "The pipeline is paused, so it rejects the records of a producer",
+        detail: `${records} rejected`,
+      };
+    }
+  };
+}

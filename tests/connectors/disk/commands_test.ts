@@ -1,0 +1,114 @@
+/** The commands around a buffer on disk, with a router inside this program. */
+import { existsSync, globSync } from "node:fs";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { ctl } from "../../fixtures/process/ctl.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { chainOf, on } from "../../fixtures/routers/chains.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { bufferFiles } from "./files.ts";
+import { Shop } from "./shop.ts";
+
+Deno.test("status and the metrics show a buffer, and delete needs force for its records", async () => {
+  await using shop = new Shop();
+  await using router = await EmbeddedRouter.start();
+  await using admin = await AdminClient.connect(router.url);
+  await router.apply(shop.file());
+  await shop.push(router.url, 300, 10_000);
+  const shown =
+    /300 records.*The buffer of orders holds (3\.\d MiB) of 1\.0 GiB, of which \1 wait\. It reaches back to 20/s;
+  await until(async () => shown.test((await router.ctl("status")).stdout));
+  const metrics = await admin.metrics();
+  const figure = (name: string) =>
+    metrics[`conveyor_buffer_${name}{pipeline="orders"}`]!;
+  assertEquals(figure("capacity_bytes"), 2 ** 30);
+  assertEquals(figure("waiting_bytes"), figure("bytes"));
+  assert(figure("bytes") > 3e6 && figure("reach_seconds") > 0);
+
+  await router.ctl("disable", "orders");
+  assertMatch((await router.ctl("delete", "orders")).stderr, /300 rec.*force/);
+  assertEquals((await router.ctl("delete", "orders", "--force")).code, 0);
+  assertEquals(globSync(`${router.folder}/data/buffer*/*`), []);
+});
+
+Deno.test("an edit removes only a drained buffer, with its file, and a later buffer has no gap", async () => {
+  await using shop = new Shop();
+  await using router = await EmbeddedRouter.start();
+  const { file } = bufferFiles(`${router.folder}/data`, "orders");
+  const plain = shop.file(null);
+  await router.apply(shop.file());
+  await shop.push(router.url, 5);
+  assertMatch((await router.tryApply(plain)).stderr, /"drain: true"/);
+  await router.apply(shop.file({ disk: { drain: true } }));
+  assertMatch((await router.tryApply(plain)).stderr, /holds 5 records/);
+  await shop.start();
+  await until(async () => (await router.tryApply(plain)).code === 0);
+  await shop.push(router.url, 5);
+  assert(!existsSync(file));
+
+  await router.apply(shop.file());
+  await shop.push(router.url, 5);
+  await shop.delivered();
+  assertEquals((await router.ctl("gaps", "-o", "json")).stdout.trim(), "[]");
+});
+
+Deno.test("other partitions wait until a drain has deleted the kept records", async () => {
+  await using shop = await new Shop().start();
+  await using router = await EmbeddedRouter.start();
+  const fileWith = (more: object, enabled: boolean) => {
+    const pipeline = JSON.parse(shop.file({ disk: { keep: "7d", ...more } }));
+    return JSON.stringify({ ...pipeline, enabled });
+  };
+  await router.apply(fileWith({}, true));
+  await shop.push(router.url, 120, 100_000);
+  await shop.delivered();
+  await router.ctl("disable", "orders", "--drain");
+  await router.apply(fileWith({ drain: true }, false));
+  const wider = fileWith({ partitions: 4 }, true);
+  assertMatch((await router.tryApply(wider)).stderr, /settled rec.*enabled/);
+  await router.ctl("enable", "orders");
+  await until(async () => (await router.tryApply(wider)).code === 0);
+
+  shop.arrived.clear();
+  await router.ctl("offsets", "reset", "orders/in", "--to=earliest", "--yes");
+  await shop.push(router.url, 1);
+  await shop.delivered(120);
+});
+
+Deno.test("a backup has no buffer, so its restore on another disk is a gap", async () => {
+  await using shop = await new Shop().start();
+  await using old = await EmbeddedRouter.start();
+  await using fresh = await EmbeddedRouter.start();
+  const snapshot = `${fresh.folder}/monday.snapshot`;
+  await old.apply(shop.file());
+  await shop.push(old.url, 5);
+  await shop.delivered();
+  await old.ctl("backup", "create", "monday");
+  await old.ctl("backup", "download", "monday", snapshot);
+  await fresh.ctl("backup", "restore", "--file", snapshot);
+  await shop.push(fresh.url, 5);
+  await shop.delivered();
+  assertMatch((await fresh.ctl("gaps")).stdout, /the buffer was missing/);
+});
+
+Deno.test("once passes a file through a buffer on disk, and goes on from its data directory", () =>
+  inFolder(async (cwd) => {
+    const stages = [
+      on("file", { path: `${cwd}/in.jsonl` }),
+      on("file", { path: `${cwd}/out.jsonl` }),
+    ];
+    const pipeline = { ...JSON.parse(chainOf("copy", stages)), buffer: "disk" };
+    await Deno.writeTextFile(`${cwd}/p.json`, JSON.stringify(pipeline));
+    for (const line of ['{"n":1}\n', '{"n":2}\n']) {
+      await Deno.writeTextFile(`${cwd}/in.jsonl`, line, { append: true });
+      const run = await ctl(["once", "p.json", "--data-dir", "d"], {
+        cwd,
+      });
+      assertEquals(run.code, 0, run.stderr);
+    }
+    assertEquals(
+      await Deno.readTextFile(`${cwd}/out.jsonl`),
+      '{"n":1}\n{"n":2}\n',
+    );
+  }));

@@ -1,0 +1,70 @@
+/** Removed guards of the buffer on disk. */
+import type { Mutant } from "./mutant.ts";
+
+type Bug = readonly [name: string, file: string, from: string, to: string];
+
+function caughtBy(job: string, filter: string, ...bugs: Bug[]): Mutant[] {
+  return bugs.map(([name, file, from, to]) => ({
+    name: `disk buffer ${name}`,
+    edits: [{ file: `lib/builtin/disk/${file}.ts`, from, to }],
+    job: `connectors/disk/${job}`,
+    filter,
+  }));
+}
+
+export const bufferMutants: readonly Mutant[] = [
+  ...caughtBy("flush", "only after its flush", [
+    "acks before its flush",
+    "tables",
+    '"synchronous = full"',
+    '"synchronous = normal"',
+  ]),
+  ...caughtBy("damage", "a flipped byte", [
+    "trusts a row without its checksum",
+    "tables",
+    "row.checksum === checksumOf(log, row)",
+    "true",
+  ]),
+  ...caughtBy("damage", "a lost write-ahead log", [
+    "ignores its mark",
+    "store",
+    "return withEnds(stored, marked)",
+    "return stored",
+  ]),
+  ...caughtBy("damage", "a lost folder", [
+    "writes on to a deleted file",
+    "store",
+    "this.#open && this.#open.fileId === fileId",
+    "this.#open",
+  ]),
+  ...caughtBy("damage", "an older file", [
+    "takes the offsets of an older file for its own",
+    "cursor",
+    "saved.offset <= log.end && !isOther",
+    "saved.offset <= log.end",
+  ]),
+  ...caughtBy("commands", "other partitions", [
+    "keeps records in partitions that have changed",
+    "sink",
+    "if (kept === 0)",
+    "if (kept >= 0)",
+  ]),
+  ...caughtBy("upkeep", "a large write", [
+    "never empties its log while it is busy",
+    "buffer_file",
+    "isBusy && nowMs - this.#logEmptiedMs < diskLogAgeMs",
+    "isBusy",
+  ]),
+  ...caughtBy("upkeep", "at max_bytes", [
+    "deletes unsettled records for room",
+    "logs",
+    "this.#head.logs[index]!.settled, left",
+    "this.#head.logs[index]!.end, left",
+  ]),
+  ...caughtBy("upkeep", "settled bytes", [
+    "leaves deleted bytes in its file",
+    "tables",
+    '"secure_delete = on"',
+    '"secure_delete = off"',
+  ]),
+];

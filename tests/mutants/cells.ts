@@ -1,0 +1,94 @@
+/** Bugs that would change or drop a part of a file or a message, and report success. */
+import type { Mutant } from "./mutant.ts";
+
+export const cellMutants: readonly Mutant[] = [{
+  name: "cells: a late text respells a table's floats",
+  edits: [{
+    file: "lib/sql/widenings.ts",
+    from: "(_, type) => losesSpelling(type)",
+    to: "() => false",
+  }],
+  job: "update/steps/cells",
+  filter: "respells no cell",
+}, {
+  name: "cells: a late text respells the floats of Parquet",
+  edits: [{
+    file: "lib/connector/files/folder_schema.ts",
+    from: "this.rewrites && keep_types !== false",
+    to: "false",
+  }],
+  job: "connectors/formats/cell_types",
+  filter: "would respell",
+}, {
+  name: "cells: a late text follows an NA that became NULL",
+  edits: [{
+    file: "lib/formats/cells/auto_column.ts",
+    from: "if (assumed && !assumed.format)",
+    to: "if (false)",
+  }],
+  job: "lib/formats/cells/readings",
+  filter: "texts of a sheet",
+}, {
+  name: "cells: follow passes over a new archive",
+  edits: [{
+    file: "lib/builtin/file/skipped_archives.ts",
+    from: "file.stopSkipping()",
+    to: "file.mayBeUnread = false",
+  }],
+  job: "lib/builtin/file/skipped_archives",
+  filter: "each archive once",
+}, {
+  name: "cells: follow reads a rotated log twice",
+  edits: [{
+    file: "lib/builtin/file/skipped_archives.ts",
+    from: " || plain.has(start)",
+    to: "",
+  }],
+  job: "lib/builtin/file/skipped_archives",
+  filter: "each archive once",
+}, {
+  name: "cells: follow reads a grown archive from its start",
+  edits: [{
+    file: "lib/builtin/file/open_file.ts",
+    from: "!(mayGoOn && await hasSum(this.handle, bookmark))",
+    to: "true",
+  }],
+  job: "lib/builtin/file/skipped_archives",
+  filter: "an archive that grows",
+}, {
+  name: "cells: a container's line loses its bytes",
+  edits: [{
+    file: "lib/builtin/file/log_events.ts",
+    from: "bytesField(texts) + ",
+    to: "",
+  }],
+  job: "connectors/file/events",
+  filter: "keeps odd lines",
+}, {
+  name: "cells: a source passes encrypted fields on",
+  edits: [{
+    file: "lib/connector/schemas/rules.ts",
+    from: "return !isCondition;",
+    to: "return false;",
+  }],
+  job: "lib/connector/schemas/registry",
+  filter: "waits at a rule",
+}, {
+  name: "cells: a Protobuf field beyond its own schema is dropped",
+  edits: [{
+    file: "lib/connector/schemas/part_decoder.ts",
+    from: ": refuseSkipped;",
+    to: ": () => {};",
+  }],
+  job: "lib/connector/schemas/driver",
+  filter: "own schema is unreadable",
+}, {
+  name: "cells: metadata named Nats- reaches the server as a command",
+  edits: [{
+    file: "lib/builtin/nats/sink.ts",
+    from: "`Original-${name}`",
+    to: "name",
+  }],
+  job: "connectors/nats/nats",
+  filter: "sends no commands",
+}];

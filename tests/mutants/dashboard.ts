@@ -1,0 +1,64 @@
+/** Bugs that show a record to a caller without that right, keep a revoked token, or discard too much. */
+import type { Mutant } from "./mutant.ts";
+
+function mutant(
+  name: string,
+  job: string,
+  file: string,
+  from: string,
+  to: string,
+): Mutant {
+  return { name: `dashboard: ${name}`, job, edits: [{ file, from, to }] };
+}
+
+export const dashboardMutants: readonly Mutant[] = [
+  mutant(
+    "a viewer gets the words of a service",
+    "update/steps/page",
+    "lib/net/access/roles.ts",
+    'role !== "viewer" && ',
+    "",
+  ),
+  mutant(
+    "another user gets the words with a call of routers",
+    "update/steps/page",
+    "lib/router/owner/owner_gate.ts",
+    "return this.#isOwnerOrMember(need, call)",
+    "return call",
+  ),
+  mutant(
+    "a missing tokens file opens no problem",
+    "update/steps/page",
+    "lib/cli/credential_files.ts",
+    "!read && group.ifUnread",
+    "read && group.ifUnread",
+  ),
+  mutant(
+    "a typo keeps the old tokens",
+    "update/steps/page",
+    "lib/net/access/access.ts",
+    "this.#callers = callers;",
+    "if (!fault) this.#callers = callers;",
+  ),
+  mutant(
+    "a viewer's page has the words of a service",
+    "integration/dashboard_logins",
+    "lib/router/dashboard/dashboard.ts",
+    "`${session.mayOperate}`",
+    '"true"',
+  ),
+  mutant(
+    "a line that is put back revives a login",
+    "integration/dashboard_logins",
+    "lib/router/dashboard/logins.ts",
+    "this.#logins.keepOnly(isReader);",
+    "",
+  ),
+  mutant(
+    "errors in JSON form one group",
+    "integration/dashboard_actions",
+    "lib/records/dead_letters/letter_reason.ts",
+    "? without(numbers, own)",
+    "? line",
+  ),
+];

@@ -1,0 +1,95 @@
+/** Bugs that delete or replay more dead letters than were chosen, leak a masked value, or misreport a replay. */
+import type { Mutant } from "./mutant.ts";
+
+const search = "integration/letter_search";
+const jobs = "integration/replay_jobs";
+
+function mutant(
+  name: string,
+  job: string,
+  file: string,
+  from: string,
+  to: string,
+): Mutant {
+  return { name: `letters: ${name}`, job, edits: [{ file, from, to }] };
+}
+
+export const letterMutants: readonly Mutant[] = [
+  mutant(
+    "the router discards by a filter without a confirmation",
+    search,
+    "lib/router/letters/cluster_letter_handler.ts",
+    "&& !request.yes",
+    "&& false",
+  ),
+  mutant(
+    "the library takes an empty list of ids for all",
+    search,
+    "clients/dead_letter_client.ts",
+    "if (filter.deadLetterIds?.length === 0) return;",
+    "",
+  ),
+  mutant(
+    "a sink gets the record from before a mask",
+    search,
+    "lib/router/letters/letter_envelopes.ts",
+    "? letter : masked",
+    "? letter : letter",
+  ),
+  mutant(
+    "a search misses the source's record",
+    search,
+    "lib/records/dead_letters/letter_match.ts",
+    "? [record, sourceRecord] :",
+    "? [record] :",
+  ),
+  mutant(
+    "a search misses the escapes of JSON",
+    search,
+    "lib/records/dead_letters/letter_match.ts",
+    "if (plain === text) break;",
+    "break;",
+  ),
+  mutant(
+    "a router that ignores a search is believed",
+    "clients/letter_searches",
+    "clients/letter_searches.ts",
+    "found.where === where",
+    "true",
+  ),
+  mutant(
+    "a replay overwrites without a confirmation",
+    jobs,
+    "lib/router/letters/replay_jobs.ts",
+    "if (!order.force)",
+    "if (false)",
+  ),
+  mutant(
+    "a file is replayed over newer rows without a confirmation",
+    "update/steps/letters",
+    "lib/command/letters/local_letters.ts",
+    "!force && harmOf(failed)",
+    "undefined",
+  ),
+  mutant(
+    "an outage replaces the first error",
+    jobs,
+    "lib/records/flow/replay_errors.ts",
+    "weightOf(now) < weightOf(before)",
+    "false",
+  ),
+  mutant(
+    "a dead letter of another replay counts as failed",
+    jobs,
+    "lib/router/letters/replay_job.ts",
+    "else if (isInUse) this.inUse++;",
+    "",
+  ),
+  mutant(
+    "a replay ends with its caller",
+    jobs,
+    "lib/router/letters/replay_job.ts",
+    "this.#unread = undefined;",
+    "this.#unread = undefined; this.#stopping.abort();",
+  ),
+];

@@ -1,0 +1,67 @@
+/** Bugs of `keep` and `offsets reset --only`. */
+import type { Mutant } from "./mutant.ts";
+
+const onDisk = { job: "connectors/buffer/keep", filter: "keeps settled" };
+const rewinds = "lib/connector/cursor/rewind.ts";
+
+export const rewindMutants: readonly Mutant[] = [{
+  name: "rewind is not stored with its cursor",
+  ...onDisk,
+  edits: [{
+    file: "lib/connector/cursor/cursor_store.ts",
+    from: "epoch, ...rewind && { rewind } }",
+    to: "epoch, ...rewind && { rewind: { ...rewind, until: cursor } } }",
+  }],
+}, {
+  name: "rewind forgets the sinks of an earlier reset",
+  job: "lib/connector/cursor/rewind",
+  edits: [{ file: rewinds, from: "[...legs, leg]", to: "[leg]" }],
+}, {
+  name: "rewind skips unread records",
+  job: "lib/connector/cursor/rewind",
+  edits: [{
+    file: rewinds,
+    from: "earlier(leg.sinks ? cursor : until, leg.from)",
+    to: "leg.from",
+  }],
+}, {
+  name: "rewind's dead letter is replayed to all sinks",
+  ...onDisk,
+  edits: [{
+    file: "lib/records/flow/stages/dead_letter_queue.ts",
+    from: "...onlySinks && { onlySinks },",
+    to: "",
+  }],
+}, {
+  name: "rewind's record is dropped by a dedupe stage",
+  ...onDisk,
+  edits: [{
+    file: "lib/records/flow/stages/dedupe_run.ts",
+    from: "this.#remember(digest, lasting, 0)",
+    to: "this.#remember(digest, identity, 0)",
+  }],
+}, {
+  name: "rewind passes the repeat of a webhook at a dedupe stage",
+  ...onDisk,
+  edits: [{
+    file: "lib/records/flow/stages/key_owners.ts",
+    from: "if (!this.#lastingOf) return;",
+    to: "if (this.#lastingOf) return;",
+  }],
+}, {
+  name: "rewind loses its rest to a new buffer",
+  job: "connectors/pipelines/reset_only",
+  edits: [{
+    file: "lib/plan/edits/stage_effects.ts",
+    from: "same && addsBuffer &&",
+    to: "same && !same &&",
+  }],
+}, {
+  name: "rewind is stored beside a router of the last release",
+  job: "update/steps/again",
+  edits: [{
+    file: "lib/router/handlers/source_rewinds.ts",
+    from: "const rewindLevel = 12;",
+    to: "const rewindLevel = 11;",
+  }],
+}];

@@ -1,0 +1,89 @@
+/** Bugs in the references, schemas, traces, test cases and ports that a team needs to roll out a pipeline. */
+import type { Mutant } from "./mutant.ts";
+
+export const rolloutMutants: readonly Mutant[] = [{
+  name: "rollouts: a condition keeps a reference as text",
+  edits: [{
+    file: "lib/plan/plan.ts",
+    from: "...this.#written ? referenceFaults(this.config) : [],",
+    to: "",
+  }],
+  job: "lib/plan/reference_checks",
+}, {
+  name: "rollouts: a stored config is resolved",
+  edits: [{
+    file: "lib/records/pipeline/config_references.ts",
+    from: "if (!resolvesConfig) return undefined;",
+    to: "",
+  }],
+  job: "lib/plan/reference_checks",
+}, {
+  name: "rollouts: a dead letter shows a value of a config",
+  edits: [{
+    file: "lib/records/flow/stages/service_config.ts",
+    from: "this.#hide = secretHider(hidden);",
+    to: "",
+  }],
+  job: "integration/references",
+  filter: "gets the values of its config",
+}, {
+  name: "rollouts: an older sidecar gets a config with references",
+  edits: [{
+    file: "lib/plan/pod_share.ts",
+    from: "if (!stage.resolvesConfig) return stage;",
+    to: "if (stage.id) return stage;",
+  }],
+  job: "lib/plan/pod_share",
+}, {
+  name: "rollouts: a source checks no JSON Schema",
+  edits: [{
+    file: "lib/formats/json_schema/messages.ts",
+    from: "validate(bytes.subarray(at, end));",
+    to: "",
+  }],
+  job: "lib/formats/json_schema",
+}, {
+  name: "rollouts: trace calls an unused number settled",
+  edits: [{
+    file: "lib/records/flow/admission/record_places.ts",
+    from: "!window?.seen.has(low, high)",
+    to: "!window",
+  }],
+  job: "integration/source_ports",
+  filter: "trace",
+}, {
+  name: "rollouts: a case passes without the outputs of a transform",
+  edits: [{
+    file: "lib/command/cases/case_run.ts",
+    from: "if (!standIn) noteUnstated(record);",
+    to: "",
+  }],
+  job: "update/steps/months",
+  filter: "of any kind",
+}, {
+  name: "rollouts: hash() changes its values",
+  edits: [{
+    file: "lib/records/pipeline/expression_hash.ts",
+    from: "let hash = 0;",
+    to: "let hash = 1;",
+  }],
+  job: "lib/records/pipeline/expression_hash",
+}, {
+  name: "rollouts: an edit closes the port",
+  edits: [{
+    file: "lib/hosting/stages/hosted_stages.ts",
+    from: "for (const source of sources) this.#keepPort(pipelineId, source);",
+    to: "",
+  }],
+  job: "integration/source_ports",
+  filter: "a webhook",
+}, {
+  name: "rollouts: apply returns before the port is open",
+  edits: [{
+    file: "lib/hosting/stages/hosted_lifecycle.ts",
+    from: "...await closedPorts",
+    to: "",
+  }],
+  job: "integration/source_ports",
+  filter: "a webhook",
+}];
