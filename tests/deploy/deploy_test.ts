@@ -81,7 +81,7 @@ edges: [clock -> wall]`,
         it.startsWith(`| \`${name}\``)
       );
       assertEquals(
-        all(/`(\w+)`/g, row!.split("|")[3]!),
+        all(/`(\w+)`/g, row!.split("|")[2]!),
         all(/(\w+)="/g, labels).filter((label) => label !== "le"),
         name,
       );

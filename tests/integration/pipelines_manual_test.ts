@@ -105,9 +105,13 @@ Deno.test("the page about a new version runs staging, a canary and its end", () 
   inFolder(async (folder) => {
     const page = "docs/tasks/rollout.md";
     const [hook, grpc] = freePorts(2);
-    const withPorts = (text) =>
-      text.replaceAll("8080", `${hook}`).replaceAll("50051", `${grpc}`);
-    const env = { ...withCommand, CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}` };
+    const withPorts = (text: string) => text.replaceAll("8080", `${hook}`);
+    const env = {
+      ...withCommand,
+      CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
+      CONVEYOR_HTTP_ADDR: "off",
+      CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
+    };
     await using reader = new Recipe(withPorts(readSource(page)), folder, env);
     const [pipeline, cases] = blocksOf(page, "yaml");
     reader.write("prices.yaml", withPorts(pipeline));

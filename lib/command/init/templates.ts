@@ -36,7 +36,7 @@ export const templates: readonly Template[] = [
   {
     "name": "mysql",
     "title": "Move from MySQL",
-    "steps": "export MYSQL_URL=mysql://ada@localhost/shop PG_URL=postgres://ada@localhost/shop\nconveyor serve shop.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get shop >/dev/null 2>&1; do sleep 0.2; done\nconveyor cutover shop --prepare",
+    "steps": "export MYSQL_URL=mysql://ada@localhost/shop PG_URL=postgres://ada@localhost/shop\nconveyor serve shop.yaml &\nuntil conveyor get shop >/dev/null 2>&1; do sleep 0.2; done\nconveyor cutover shop --prepare",
     "files": {
       "shop.test.yaml": "cases:\n  - name: passes a change on\n    input:\n      - json: { op: insert, table: shop.users, after: { id: 1 } }\n    sinks:\n      copy:\n        - json: { op: insert, table: shop.users, after: { id: 1 } }\n",
       "shop.yaml": "id: shop\nenabled: true\nstages:\n  - id: read\n    connector:\n      mysql: { url: \"${env:MYSQL_URL}\", tables: [\"*\"], existing_rows: true }\n  - id: copy\n    connector:\n      postgres:\n        url: \"${env:PG_URL}\"\n        mirror: true\n        table: \"public.{{table}}\"\n        replace_rows: true\n        foreign_keys: at_switch\n        lower_case: true\n        tinyint1: boolean\n        unsigned_bigint: bigint\n        time_zone: UTC\n        bytes_as_text: true\nedges: [read -> copy]\n"
@@ -45,7 +45,7 @@ export const templates: readonly Template[] = [
   {
     "name": "deploy",
     "title": "Deploy a folder and roll it back",
-    "steps": "conveyor serve pipelines --listen-addr 127.0.0.1:50051 &\nuntil conveyor get prices >/dev/null 2>&1; do sleep 0.2; done",
+    "steps": "conveyor serve pipelines &\nuntil conveyor get prices >/dev/null 2>&1; do sleep 0.2; done",
     "files": {
       "pipelines/prices.test.yaml": "cases:\n  - name: adds the tax\n    input:\n      - json: { net: 100 }\n    sinks:\n      out:\n        - json: { gross: 125 }\n",
       "pipelines/prices.yaml": "id: prices\nenabled: true\nstages:\n  - { id: shop, source: shop }\n  - { id: tax, function: { file: tax.ts } }\n  - id: out\n    connector: { file: { path: \"${env:OUT_DIR:-.}/prices.jsonl\" } }\nedges: [shop -> tax -> out]\n",
@@ -135,7 +135,7 @@ export const templates: readonly Template[] = [
   {
     "name": "usage",
     "title": "Usage for each customer",
-    "steps": "conveyor serve usage.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get usage >/dev/null 2>&1; do sleep 0.2; done\nconveyor push api -f calls.jsonl\nconveyor copy usage.db - --query \"select customer, calls, cost from usage\"\n# The first record has created the table that the alerts need.\nconveyor apply -f alerts.yaml\nuntil grep -s customer alerts.jsonl; do sleep 0.2; done",
+    "steps": "conveyor serve usage.yaml &\nuntil conveyor get usage >/dev/null 2>&1; do sleep 0.2; done\nconveyor push api -f calls.jsonl\nconveyor copy usage.db - --query \"select customer, calls, cost from usage\"\n# The first record has created the table that the alerts need.\nconveyor apply -f alerts.yaml\nuntil grep -s customer alerts.jsonl; do sleep 0.2; done",
     "files": {
       "alerts.yaml": "id: alerts\nenabled: true\nstages:\n  - id: over\n    connector:\n      sqlite:\n        path: usage.db\n        query: |\n          select window_start, customer from usage\n          where cost >= 10 and unixepoch(window_start) <= unixepoch()\n        cursor: window_start\n        key: [window_start, customer]\n        overlap: 7d\n  - { id: alert, connector: { file: { path: alerts.jsonl } } }\nedges: [over -> alert]\n",
       "calls.jsonl": "{\"id\":1,\"at\":\"2026-01-31T08:00:00Z\",\"customer\":\"ada\",\"cost\":4.1}\n{\"id\":2,\"at\":\"2026-01-31T09:30:00Z\",\"customer\":\"bob\",\"cost\":6}\n{\"id\":2,\"at\":\"2026-01-31T09:30:00Z\",\"customer\":\"bob\",\"cost\":6}\n{\"id\":3,\"at\":\"2026-01-31T17:45:00Z\",\"customer\":\"ada\",\"cost\":6.1}\n",
@@ -146,7 +146,7 @@ export const templates: readonly Template[] = [
   {
     "name": "counts",
     "title": "Count each minute and alert",
-    "steps": "# The table \"requests\" must exist. The manual's recipe has its statement.\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve pipelines --listen-addr 127.0.0.1:50051 &",
+    "steps": "# The table \"requests\" must exist. The manual's recipe has its statement.\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve pipelines &",
     "files": {
       "pipelines/counts.test.yaml": "cases:\n  - name: alerts from two errors on\n    input:\n      - json: { errors: 1 }\n      - json: { errors: 2 }\n    sinks:\n      store:\n        - json.errors: 1\n        - json.errors: 2\n      alert:\n        - json.errors: 2\n",
       "pipelines/counts.yaml": "id: counts\nenabled: true\nstages:\n  - id: count\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        query: |\n          select minute, count(*) as requests, count(*) filter (where status >= 500) as errors\n          from requests where minute < now() - interval '1 minute' group by minute\n        cursor: minute\n        key: [minute]\n        overlap: 1h\n        every: 10s\n  - id: store\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: counts\n        create: true\n        key: [minute]\n        on_conflict: update\n  - id: alert\n    connector: { http: { url: \"https://alerts.example.com\" } }\n    on_error: dead_letter\nedges:\n  - count -> store\n  - from_stage: count\n    to_stage: alert\n    condition: { expression: \"record.json.errors >= 2\" }\n",
@@ -157,7 +157,7 @@ export const templates: readonly Template[] = [
   {
     "name": "sessions",
     "title": "Group clicks into sessions",
-    "steps": "conveyor serve clicks.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get clicks >/dev/null 2>&1; do sleep 0.2; done\nconveyor push site -f clicks.jsonl\nconveyor once sessions.yaml",
+    "steps": "conveyor serve clicks.yaml &\nuntil conveyor get clicks >/dev/null 2>&1; do sleep 0.2; done\nconveyor push site -f clicks.jsonl\nconveyor once sessions.yaml",
     "files": {
       "clicks.jsonl": "{\"id\":1,\"visitor\":\"ada\",\"at\":\"2026-01-31T08:00:00Z\"}\n{\"id\":2,\"visitor\":\"bob\",\"at\":\"2026-01-31T08:05:00Z\"}\n{\"id\":3,\"visitor\":\"ada\",\"at\":\"2026-01-31T08:10:00Z\"}\n{\"id\":4,\"visitor\":\"ada\",\"at\":\"2026-01-31T09:00:00Z\"}\n",
       "clicks.test.yaml": "cases:\n  - name: stores a click unchanged\n    input:\n      - json: { id: 1, visitor: ada }\n    sinks:\n      store:\n        - json: { id: 1, visitor: ada }\n",
@@ -168,7 +168,7 @@ export const templates: readonly Template[] = [
   {
     "name": "repair",
     "title": "Repair a bad deploy",
-    "steps": "conveyor serve payments.yaml --listen-addr 127.0.0.1:50051 &\npay() { curl -fs -d \"{\\\"id\\\":$1,\\\"status\\\":\\\"$2\\\",\\\"cents\\\":$3}\" 127.0.0.1:8080; }\nrows() { conveyor copy shop.db - --table payments 2>&1; }\nuntil pay 1 paid 1200; do sleep 0.2; done\nuntil rows | grep '\"id\":1'; do sleep 0.2; done",
+    "steps": "conveyor serve payments.yaml &\npay() { curl -fs -d \"{\\\"id\\\":$1,\\\"status\\\":\\\"$2\\\",\\\"cents\\\":$3}\" 127.0.0.1:8080; }\nrows() { conveyor copy shop.db - --table payments 2>&1; }\nuntil pay 1 paid 1200; do sleep 0.2; done\nuntil rows | grep '\"id\":1'; do sleep 0.2; done",
     "files": {
       "payments.test.yaml": "cases:\n  - name: stores euros, and alerts only for a failed payment\n    input:\n      - json: { id: 1, status: paid, cents: 1200 }\n      - json: { id: 2, status: failed, cents: 500 }\n    sinks:\n      store:\n        - json: { id: 1, status: paid, euros: 12 }\n        - json: { id: 2, status: failed, euros: 5 }\n      alert:\n        - json: { id: 2, status: failed, euros: 5 }\n",
       "payments.yaml": "id: payments\nenabled: true\nbuffer: { disk: { keep: 7d } }\nstages:\n  - id: hooks\n    connector: { http: { listen: \"127.0.0.1:8080\" } }\n  - id: convert\n    function: |\n      export default ({ json }) => ({\n        json: { id: json.id, status: json.status, euros: json.cents / 100 },\n      });\n  - id: store\n    connector:\n      sqlite:\n        path: shop.db\n        table: payments\n        create: true\n        key: [id]\n        on_conflict: update\n  - { id: alert, connector: { file: { path: alerts.jsonl } } }\nedges:\n  - hooks -> convert -> store\n  - from_stage: convert\n    to_stage: alert\n    condition: { expression: 'record.json.status == \"failed\"' }\n"
@@ -177,7 +177,7 @@ export const templates: readonly Template[] = [
   {
     "name": "again",
     "title": "Read yesterday again",
-    "steps": "conveyor serve sales.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get sales >/dev/null 2>&1; do sleep 0.2; done",
+    "steps": "conveyor serve sales.yaml &\nuntil conveyor get sales >/dev/null 2>&1; do sleep 0.2; done",
     "files": {
       "sales.test.yaml": "cases:\n  - name: adds the tax\n    input:\n      - json: { id: 1, net: 100 }\n    sinks:\n      store:\n        - json: { id: 1, gross: 120 }\n",
       "sales.yaml": "id: sales\nenabled: true\nstages:\n  - id: read\n    connector:\n      kafka:\n        brokers: [\"kafka.example.com:9092\"]\n        topic: sales\n  - id: tax\n    function: |\n      export default ({ json }) => ({ json: { id: json.id, gross: json.net * 1.20 } });\n  - id: store\n    connector:\n      sqlite:\n        path: shop.db\n        table: sales\n        create: true\n        key: [id]\n        on_conflict: update\nedges: [read -> tax -> store]\n"
@@ -186,7 +186,7 @@ export const templates: readonly Template[] = [
   {
     "name": "avro",
     "title": "From an Avro topic to PostgreSQL",
-    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve orders.yaml --listen-addr 127.0.0.1:50051 &",
+    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve orders.yaml &",
     "files": {
       "orders.test.yaml": "cases:\n  - name: drops unpaid orders\n    input:\n      - json: { id: 1, total: 9.5 }\n      - json: { id: 2, total: 0 }\n    sinks:\n      store:\n        - json: { id: 1, total: 9.5 }\n",
       "orders.yaml": "id: orders\nenabled: true\nstages:\n  - id: shop\n    connector:\n      kafka:\n        brokers: [\"kafka.example.com:9092\"]\n        topic: orders\n        registry: { url: \"https://registry.example.com\" }\n  - id: paid\n    function: |\n      export default (record) => record.json.total > 0 ? record : null;\n  - id: store\n    connector:\n      postgres: {\n        url: \"${env:DATABASE_URL}\",\n        table: orders,\n        on_conflict: nothing,\n      }\nedges: [shop -> paid -> store]\n"
@@ -195,7 +195,7 @@ export const templates: readonly Template[] = [
   {
     "name": "lake",
     "title": "From a topic to Parquet in S3",
-    "steps": "conveyor serve lake.yaml --listen-addr 127.0.0.1:50051 &",
+    "steps": "conveyor serve lake.yaml &",
     "files": {
       "lake.test.yaml": "cases:\n  - name: stores an order unchanged\n    input:\n      - json: { id: 1, cents: 950, at: \"2026-01-31T08:00:00Z\" }\n    sinks:\n      store:\n        - json: { id: 1, cents: 950, at: \"2026-01-31T08:00:00Z\" }\n",
       "lake.yaml": "id: lake\nenabled: true\nstages:\n  - id: shop\n    connector:\n      kafka: { brokers: [\"kafka.example.com:9092\"], topic: orders }\n  - id: store\n    connector:\n      s3:\n        endpoint: https://minio.example.com\n        access_key_id: ${env:S3_KEY_ID}\n        secret_access_key: ${env:S3_SECRET}\n        bucket: lake\n        prefix: orders/\n        format: parquet\n        partition_by: [date(json.at)]\n        merge: { after: 15m }\nedges: [shop -> store]\n"
@@ -219,7 +219,7 @@ export const templates: readonly Template[] = [
   {
     "name": "logs",
     "title": "From pod logs and OTLP to ClickHouse",
-    "steps": "conveyor serve events.yaml --listen-addr 127.0.0.1:50051 &",
+    "steps": "conveyor serve events.yaml &",
     "files": {
       "events.test.yaml": "cases:\n  - name: stores the line of a pod\n    input:\n      - json: { pod: web-1, message: ready }\n    source: pods\n    sinks:\n      store:\n        - json.pod: web-1\n",
       "events.yaml": "id: events\nenabled: true\nstages:\n  - id: pods\n    connector:\n      file: { path: \"/var/log/pods/*/*/*.log\", format: container, follow: true }\n  - id: apps\n    connector: { otlp: { listen: \"0.0.0.0:4318\", protocol: http, split: true } }\n  - id: store\n    connector:\n      clickhouse:\n        url: https://clickhouse.example.com\n        table: events\n        id_column: id\n        columns:\n          time: event_time\n          type: type\n          service: json.service\n          pod: json.pod\n          data: text\nedges: [pods -> store, apps -> store]\n"

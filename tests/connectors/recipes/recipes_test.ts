@@ -148,8 +148,7 @@ function newUser(
   const [grpc, http] = freePorts(2);
   Deno.mkdirSync(`${folder}/home`);
   Deno.mkdirSync(`${folder}/work`);
-  const section = sections.get(heading)!.replaceAll(":50051", `:${grpc}`);
-  return new Recipe(section, `${folder}/work`, {
+  return new Recipe(sections.get(heading)!, `${folder}/work`, {
     ...env,
     HOME: `${folder}/home`,
     DENO_DIR: `${folder}/home/.cache/deno`,

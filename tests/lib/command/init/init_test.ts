@@ -21,7 +21,8 @@ Deno.test("the templates are the recipes of the manual, and each router of their
     readSource(templatesPath) === templatesModule(),
     'run "deno task options"',
   );
-  const ungranted = /conveyor serve (?!.*--listen-addr 127\.0\.0\.1:)/;
+  // A router grants everything only on loopback, which is its default without tokens.
+  const ungranted = /--tokens|--listen-addr (?!127\.0\.0\.1:)/;
   assertEquals(templates.filter(({ steps }) => ungranted.test(steps)), []);
 });
 
