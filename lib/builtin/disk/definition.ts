@@ -13,6 +13,7 @@ import {
   type Spec,
 } from "../../connector/definition.ts";
 import { group, since, type ValueOf } from "../../connector/option.ts";
+import { lineOf } from "./head.ts";
 
 const options = since(
   12,
@@ -36,10 +37,10 @@ export const diskReader: Spec<DiskOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: () => ({ forgetsSettled: true, isInDataDir: true }),
   places: (part) => {
-    const [, log, offset, ms] = /^disk (\S+) (\d+) (\d+)$/.exec(part) ?? [];
-    if (log === undefined) return [];
+    const [, id, offset, ms] = /^disk (\S+) (\d+) (\d+)$/.exec(part) ?? [];
+    if (id === undefined) return [];
     const era = ms === "0" ? undefined : BigInt(ms!);
-    return [{ part, log, number: BigInt(offset!), era }];
+    return [{ part, log: lineOf(id), number: BigInt(offset!), era }];
   },
   words: wordsBy(
     [/^disk \S+ 0 /, () => "at the start of the buffer"],

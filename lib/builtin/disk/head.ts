@@ -10,7 +10,7 @@
 import { crc32c } from "../../base/crc32c.ts";
 
 export interface Head {
-  /** Random. Each cursor names it. */
+  /** Random. Each cursor names it. If the offsets go on from a lost file, both ids begin with the same `lineOf`. */
   readonly id: string;
   /** Set if the file has replaced a lost one. */
   readonly loss?: Loss;
@@ -66,7 +66,16 @@ export function headAfterLoss(
 ): Head {
   const logs = known?.logs ?? [];
   const ends = logs.map(({ end }) => end);
-  return { id, loss: { cause, id: known?.id, ends }, logs };
+  return {
+    id: known ? `${lineOf(known.id)}.${id}` : id,
+    loss: { cause, id: known?.id, ends },
+    logs,
+  };
+}
+
+/** Equal for all files in which an offset means the same record. */
+export function lineOf(id: string): string {
+  return id.split(".")[0]!;
 }
 
 /** The head with the later ends that the mark knows. The file lacks these records. */

@@ -2,17 +2,46 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { SourceClient } from "../../../clients/source_client.ts";
+import { numbers } from "../../fixtures/drivers/open_reader.ts";
 import { chain, file, linesOf } from "../../fixtures/releases/pipelines.ts";
-import { passKeepSteps } from "../../fixtures/routers/hooked_shop.ts";
+import {
+  hookedShop,
+  passKeepSteps,
+} from "../../fixtures/routers/hooked_shop.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { bufferFiles } from "../disk/files.ts";
 
 Deno.test("a buffer on disk keeps settled records", async (t) => {
   await using router = await HostedRouter.start();
   await passKeepSteps(t, router, (disk) => ({ disk }));
+});
+
+Deno.test("a reset for one sink spares the others after damage of the file", async () => {
+  await using router = await HostedRouter.start();
+  await using shop = hookedShop(router, { disk: { keep: "7d" } });
+  const { file } = bufferFiles(`${router.folder}/data`, "shop");
+  const all = numbers(6);
+  await shop.apply();
+  await shop.after(...all);
+  await until(async () => /record 6/.test(await shop.ctl("offsets shop/in")));
+  shop.store.refusal = (body) => body === all[3] ? 503 : undefined;
+  await shop.ctl("offsets reset shop/in --to earliest --only store --yes");
+  await until(async () => /record 3/.test(await shop.ctl("offsets shop/in")));
+  await shop.send("waiting");
+  await router.restart("SIGKILL", () => {
+    using database = new DatabaseSync(file);
+    database.exec("update head set sealed = 'x' || sealed");
+    shop.store.takeAll();
+  });
+  const { store, copy, alert } = await shop.after("new");
+  const fresh = ["waiting", "new"];
+  assertEquals([copy, alert], [fresh, fresh]);
+  assertEquals([...new Set(store)], [...all, ...fresh]);
+  assertMatch(await shop.ctl("gaps shop"), /was damaged/);
 });
 
 Deno.test("a reset names what it cannot do, and its advice works", async (t) => {
