@@ -123,14 +123,14 @@ export function bufferUpdateFaults(
   const change = layoutChange(before, after);
   if (!change || buffer!.drain && held === undefined) return [];
   const keeps = change.startsWith("source")
-    ? '. A rename with "was" keeps them'
+    ? '. An edit that renames the stage with "was" keeps them'
     : "";
   const drops = before.stages.some(({ facts }) => facts.holdsLog)
     ? ", which also drops the unread changes of the replication slot"
     : "";
   const advice = held === undefined
     ? 'first apply the present pipeline with "drain: true" on its buffer'
-    : `${held}; apply again when it is empty`;
+    : `${held}; try again when it is empty`;
   return [{
     field: "buffer",
     description:

@@ -227,6 +227,9 @@ export class RunningRouter {
     if (membership.formerId && leftAtMs && !isDoubted) {
       await records.counts.reportReturned(membership.formerId, leftAtMs);
     }
+    await records.admin.hosted.finishDeletions(async () =>
+      (await node.replicated.upToDate(signal)).pipelines
+    );
     await started.add(records.spares).start(signal);
     await started.add(records.supervisor).start();
 

@@ -49,6 +49,36 @@ export const bufferMutants: readonly Mutant[] = [
     "if (kept === 0)",
     "if (kept >= 0)",
   ]),
+  {
+    name: "disk buffer forgets a reset for some sinks after damage",
+    edits: [{
+      file: "lib/builtin/disk/definition.ts",
+      from: "log: lineOf(id)",
+      to: "log: id",
+    }],
+    job: "connectors/buffer/keep",
+    filter: "after damage of the file",
+  },
+  {
+    name: "disk buffer stays unread after a restore",
+    edits: [{
+      file: "lib/router/handlers/backup_handler.ts",
+      from: "await buffers.require(snapshotId);",
+      to: "",
+    }],
+    job: "connectors/disk/commands",
+    filter: "a restore waits",
+  },
+  {
+    name: "disk buffer outlives its pipeline after a kill",
+    edits: [{
+      file: "lib/hosting/stages/hosted_lifecycle.ts",
+      from: "return noteDeletion(dataDir, plan)",
+      to: "return undefined",
+    }],
+    job: "connectors/disk/flush",
+    filter: "a kill during a deletion",
+  },
   ...caughtBy("upkeep", "a large write", [
     "never empties its log while it is busy",
     "buffer_file",

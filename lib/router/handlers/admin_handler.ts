@@ -81,9 +81,9 @@ export class AdminHandler implements AdminHandlers {
   readonly edits: PipelineEdits;
   readonly joint: JointHandler;
   readonly pending: PendingPort;
+  readonly hosted: HostedLifecycle;
   readonly #replicated: ReplicatedState;
   readonly #activity: PipelineActivity;
-  readonly #hosted: HostedLifecycle;
   readonly #leader: LeaderStatusPort | undefined;
 
   /** Without `leader`, a node that does not lead cannot report the health of the others. */
@@ -97,7 +97,7 @@ export class AdminHandler implements AdminHandlers {
     this.#replicated = replicated;
     this.#activity = activity;
     this.pending = pending;
-    this.#hosted = hosted;
+    this.hosted = hosted;
     this.#leader = leader;
     this.edits = new PipelineEdits(
       replicated,
@@ -189,7 +189,7 @@ export class AdminHandler implements AdminHandlers {
         return { success: false, error };
       }
       const held = plan && !plan.config.enabled
-        ? await this.#hosted.holds(plan)
+        ? await this.hosted.holds(plan)
         : [];
       if (held.length > 0) {
         const error = `Cannot delete pipeline "${id}": ${held.join("; ")}; ` +
@@ -201,6 +201,7 @@ export class AdminHandler implements AdminHandlers {
     const guarded = plan ? guardedStages(this.#replicated.state, plan) : [];
     const review = stored && await this.edits.deletion(stored);
     const author = authorOf(context);
+    using _deletion = plan && this.hosted.beginDeletion(plan);
     try {
       await this.#replicated.change(
         `delete pipeline "${id}"`,
@@ -210,13 +211,11 @@ export class AdminHandler implements AdminHandlers {
       );
       audit(context, "delete", { pipeline: id });
       await review?.stored(context.signal);
-      await this.#hosted.gaps.remove(pipelineId, context.signal);
+      await this.hosted.gaps.remove(pipelineId, context.signal);
       const left = plan
-        ? [this.#hosted.remove(plan), this.#hosted.shortfalls(plan, guarded)]
+        ? [this.hosted.remove(plan), this.hosted.shortfalls(plan, guarded)]
         : [];
-      const warnings = [copies, ...await Promise.all(left)].flat().map(
-        ids.text,
-      );
+      const warnings = [copies, await Promise.all(left)].flat(2).map(ids.text);
       return { success: true, warnings: [...review?.lines ?? [], ...warnings] };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
@@ -232,8 +231,8 @@ export class AdminHandler implements AdminHandlers {
     const state = await this.#replicated.upToDate(signal);
     const pipeline = state.pipelines.shownAs(pipelineId);
     const hostedBounds = {
-      hostedStagesMax: BigInt(this.#hosted.bounds.hostedStagesMax),
-      functionsMax: BigInt(this.#hosted.bounds.functionsMax),
+      hostedStagesMax: BigInt(this.hosted.bounds.hostedStagesMax),
+      functionsMax: BigInt(this.hosted.bounds.functionsMax),
     };
     // Clients of 0.1.3 read `hostsStages` and `level`, and refuse a pipeline that needs a higher level.
     const known = { hostsStages: true, level: commandLevel, hostedBounds };

@@ -42,8 +42,8 @@ testOrSkip(
     assertMatch(refused.stderr, /Cannot add a second router: .*"orders"/);
     assertMatch(refused.stderr, steps);
 
+    const jetstream = { servers: [nats.address], stream: "orders" };
     const move = async () => {
-      const jetstream = { servers: [nats.address], stream: "orders" };
       await first.apply(shop.file({ disk: { drain: true } }));
       await until(async () =>
         (await first.tryApply(shop.file({ jetstream }))).code === 0
@@ -61,8 +61,10 @@ testOrSkip(
     );
     assertMatch(stderr, steps);
 
-    const restored = await first.ctl("backup", "restore", "alone");
-    assertEquals(restored.code, 0, restored.stderr);
+    const restore = () => first.ctl("backup", "restore", "alone");
+    assertMatch((await restore()).stderr, /"jetstream" to "disk".*drain: true/);
+    await first.apply(shop.file({ jetstream: { ...jetstream, drain: true } }));
+    await until(async () => (await restore()).code === 0);
     await until(async () => steps.test((await first.ctl("status")).stdout));
     await move();
     await shop.push(second.url, 5);

@@ -6,6 +6,7 @@ import { ctl } from "../../fixtures/process/ctl.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { bufferFiles } from "./files.ts";
 import { Shop } from "./shop.ts";
@@ -90,6 +91,73 @@ Deno.test("a backup has no buffer, so its restore on another disk is a gap", asy
   await shop.push(fresh.url, 5);
   await shop.delivered();
   assertMatch((await fresh.ctl("gaps")).stdout, /the buffer was missing/);
+});
+
+Deno.test("a restore waits for the drain of a buffer that it would leave unread", async (t) => {
+  const withOld = (shop: Shop) => {
+    const { stages: [first, out], ...rest } = JSON.parse(shop.file());
+    const stages = [{ ...first, id: "old", source: "old" }, out];
+    return { ...rest, stages, edges: ["old -> out"] };
+  };
+  const cases = {
+    "it is removed": (shop: Shop) => {
+      const after = JSON.parse(shop.file({ disk: {} }));
+      return [JSON.parse(shop.file(null)), after];
+    },
+    '"partitions" changes from 4 to 1': (shop: Shop) => [
+      JSON.parse(shop.file({ disk: { drain: true } })),
+      JSON.parse(shop.file({ disk: { partitions: 4 } })),
+    ],
+    'source stage "in" is renamed or removed': (shop: Shop) => {
+      const before = withOld(shop), after = JSON.parse(shop.file({ disk: {} }));
+      after.stages.push(before.stages[0]);
+      after.edges.push(...before.edges);
+      return [before, after];
+    },
+  };
+  for (const [change, versionsOf] of Object.entries(cases)) {
+    await t.step(change, async () => {
+      await using shop = new Shop();
+      await using router = await EmbeddedRouter.start();
+      const { file } = bufferFiles(`${router.folder}/data`, "orders");
+      const restore = () => router.ctl("backup", "restore", "monday");
+      const [before, after] = versionsOf(shop);
+      await router.apply(JSON.stringify(before));
+      await router.ctl("backup", "create", "monday");
+      await router.apply(JSON.stringify(after));
+      await shop.push(router.url, 5);
+      assertMatch(
+        (await restore()).stderr,
+        new RegExp(`"orders" must be drained before ${change}.*"drain: true"`),
+      );
+      after.buffer.disk.drain = true;
+      await router.apply(JSON.stringify(after));
+      assertMatch((await restore()).stderr, /holds 5 records/);
+      await shop.start();
+      await until(async () => (await restore()).code === 0);
+      await shop.delivered();
+      assertEquals(existsSync(file), before.buffer !== null);
+
+      await router.apply(JSON.stringify({ ...after, buffer: "disk" }));
+      await shop.push(router.url, 5);
+      await shop.delivered();
+      const gaps = await router.ctl("gaps", "-o", "json");
+      assertEquals(gaps.stdout.trim(), "[]");
+    });
+  }
+});
+
+Deno.test("the buffer of a pipeline that a restore removes is delivered when the pipeline is back", async () => {
+  await using shop = new Shop();
+  await using router = await HostedRouter.start();
+  await router.ctl("backup", "create", "monday");
+  await router.apply(shop.file());
+  await shop.push(router.url, 5);
+  const { stderr } = await router.ctl("backup", "restore", "monday");
+  assertMatch(stderr, /leaves the file of the buffer .* unread/);
+  await router.restart();
+  await router.apply(shop.file());
+  await (await shop.start()).delivered();
 });
 
 Deno.test("once passes a file through a buffer on disk, and goes on from its data directory", () =>

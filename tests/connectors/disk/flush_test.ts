@@ -1,7 +1,8 @@
-/** A source gets no ack before its records are flushed. */
-import { existsSync } from "node:fs";
-import { assert } from "@std/assert";
+/** A source gets no ack before its records are flushed, and a kill during a flush leaves no half of a deletion. */
+import { existsSync, globSync } from "node:fs";
+import { assert, assertEquals } from "@std/assert";
 import { SourceClient } from "../../../clients/source_client.ts";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { inTime } from "../../../lib/base/pause.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
@@ -42,5 +43,39 @@ testOrSkip(
       assert(!await isEarly, "the ack came before a flush");
       await router.restart();
       await (await shop.start()).delivered();
+    }),
+);
+
+testOrSkip(
+  Deno.build.os === "linux" ? undefined : "it needs Linux",
+  "a kill during a deletion leaves no file, and no record for the next pipeline",
+  () =>
+    inFolder(async (folder) => {
+      const disks = new SlowDisks(folder);
+      await using shop = new Shop();
+      await using router = await HostedRouter.start({ env: disks.env(1) });
+      const data = `${router.folder}/data`;
+      await router.apply(shop.file());
+      await shop.push(router.url, 5);
+      await router.ctl("disable", "orders");
+      await router.restart();
+
+      // The fields "pipeline_id" and "force" of the command in Raft's log.
+      const command = "\x0a\x06orders\x10\x01";
+      disks.slow(1);
+      await using admin = await AdminClient.connect(router.url);
+      const deletion = admin.deletePipeline("orders", true).catch(() => {});
+      await until(() => bytesIn(`${data}/raft.kv`).includes(command));
+      await router.restart("SIGKILL", () => {
+        assert(existsSync(bufferFiles(data, "orders").file));
+        disks.repair(1);
+      });
+      await admin.close();
+      await deletion;
+      assertEquals(globSync(`${data}/buffer*/*`), []);
+
+      await router.apply(shop.file());
+      await shop.push(router.url, 5);
+      await (await shop.start()).delivered(5);
     }),
 );

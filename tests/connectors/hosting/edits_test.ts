@@ -85,7 +85,7 @@ testOrSkip(
       );
       assertMatch(
         (await router.tryApply(file("p", "b", "connector: log"))).stderr,
-        /A rename with "was" keeps them/,
+        /renames the stage with "was" keeps them/,
       );
       await router.apply(file("q, was: p", "b, was: a", "connector: log"));
       const kept = () => router.logged.filter((it) => it.startsWith("kept"));

@@ -216,7 +216,7 @@ Deno.test("a restore changes nothing if another one starts meanwhile", async () 
   await using cluster = await StateCluster.start(1);
   const node = cluster.node(1);
   const store = new HeldBackups();
-  const handler = new BackupHandler(node.replicated, store, node.activity);
+  const handler = new BackupHandler(node.replicated, store, node.admin);
   const client = new BackupClient(new Loopback().add(backupService, handler));
   await fill(node);
   await client.create("a");
@@ -241,7 +241,7 @@ Deno.test("a restore returns once the restored pipelines run on the called route
   const handler = new BackupHandler(
     node.replicated,
     new MemoryBackups(),
-    node.activity,
+    node.admin,
     () => {
       asked.resolve();
       return running.promise;
@@ -281,7 +281,7 @@ Deno.test("a restore that fails halfway changes nothing, and leaves no lease", a
   const handler = new BackupHandler(
     node.replicated,
     new FailingBackups(),
-    node.activity,
+    node.admin,
   );
   const client = new BackupClient(new Loopback().add(backupService, handler));
   await fill(node);
