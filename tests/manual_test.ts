@@ -130,6 +130,21 @@ Deno.test("the changelog begins with this version, and each other entry has its 
   );
 });
 
+Deno.test("the changelog's newest entry lists each section, and first those with a step before the update", () => {
+  const [head, ...sections] = readSource("CHANGELOG.md").split(/^## /m)[1]!
+    .split(/^### /m);
+  const early = /^\|.*?\n\n/ms.exec(head!)?.[0] ?? "";
+  for (const section of sections) {
+    const anchor = `#${anchorOf(section.split("\n")[0]!)}`;
+    if (["#what-is-new", "#the-upgrade"].includes(anchor)) continue;
+    const isEarly = /before\s+the\s+up(date|grade)/i.test(section);
+    assert(
+      linksIn(isEarly ? early : head!).includes(anchor),
+      `name ${anchor} in ${isEarly ? "the first" : "a"} table of the entry`,
+    );
+  }
+});
+
 Deno.test("no page numbers the releases, or speaks of earlier ones", () => {
   const diary =
     /\brelease\s+\d+\b(?!\.\d)|\bearlier\s+releases?\b|\bolder\s+routers?\b/i;
