@@ -23,8 +23,17 @@ export const cellMutants: readonly Mutant[] = [{
   name: "cells: a late text follows an NA that became NULL",
   edits: [{
     file: "lib/formats/cells/auto_column.ts",
-    from: "if (assumed && !assumed.format)",
-    to: "if (false)",
+    from: "!keepsSpelling(this.#reading)",
+    to: "false",
+  }],
+  job: "lib/formats/cells/readings",
+  filter: "texts of a sheet",
+}, {
+  name: "cells: a sheet's numbers in text cells refuse a late text",
+  edits: [{
+    file: "lib/formats/cells/readings.ts",
+    from: "!assumed || isPlain",
+    to: "!assumed",
   }],
   job: "lib/formats/cells/readings",
   filter: "texts of a sheet",

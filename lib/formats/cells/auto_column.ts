@@ -18,6 +18,7 @@ import {
   doubt,
   type Earlier,
   type Habit,
+  keepsSpelling,
   laterReading,
   likeEarlier,
   mergingZeros,
@@ -178,7 +179,7 @@ export class AutoColumn implements ColumnSample, SettledColumn {
     }
     this.report(next);
     // No sink can know that an earlier NULL was `NA`, or that 5 was `+5`.
-    if (assumed && !assumed.format) {
+    if (!keepsSpelling(this.#reading) && !assumed?.format) {
       throw Misfit.of(
         "must be like the first rows, or get the type text",
         cell,

@@ -42,6 +42,8 @@ export interface Reading {
   readonly type: DataType;
   /** Missing if the cells are written as programs write them. */
   readonly assumed?: WrittenRule | undefined;
+  /** True if `assumed` says only that the text cells of a sheet are numbers. They lose no spelling. */
+  readonly isPlain?: boolean;
   /** Missing if the values are the same with each habit. */
   readonly habit?: Habit | undefined;
   /** Why the column stays text, and the rules that the user can choose from. */
@@ -113,7 +115,7 @@ export function laterReading(
     return { ...own, ...Object.fromEntries(set) };
   };
   if (nullWord.test(cell.trim())) {
-    return { ...known, assumed: { ...own, nulls: [cell] } };
+    return { ...known, assumed: { ...own, nulls: [cell] }, isPlain: false };
   }
   const agrees = (a?: string, b?: string): boolean => !a || !b || a === b;
   if (
@@ -121,7 +123,8 @@ export function laterReading(
     agrees(assumed?.unit, next.assumed?.unit) && !merges
   ) {
     const rule = next.assumed ? withOwn(next.assumed) : assumed;
-    return { type, assumed: rule, habit: habit ?? next.habit };
+    const isPlain = [known, next].every(keepsSpelling);
+    return { type, assumed: rule, habit: habit ?? next.habit, isPlain };
   }
   const isZoned = own.format && own.type !== "time" &&
     nameOf(next.type) === "timestamptz";
@@ -132,6 +135,11 @@ export function laterReading(
     : numbers && next.doubt?.choices || [];
   const choices = rules.filter((rule) => rule.type !== "text").map(withOwn);
   return lateDoubt(cell, "is unlike the first rows", [...choices, asText]);
+}
+
+/** False if a cell may have had another spelling than its value, as `NA` or `+5`. */
+export function keepsSpelling({ assumed, isPlain = false }: Reading): boolean {
+  return !assumed || isPlain;
 }
 
 /** Holds the reading of a whole sample against the type that its column has had before. */
@@ -265,13 +273,16 @@ function readingOf(column: TriedColumn, habits: ReadonlySet<Habit>): Reading {
       ])
       : text;
   }
-  const isPlain = !nulls && !(column.isSheet && values[0] && isNumeric(type)) &&
+  const isPlain = !nulls &&
     read.every((value, k) => value === values[k]) &&
     [...texts].every((text) => text === text.trim());
   const name = numbers > 0 ? "decimal" : nameOf(type);
   const rule = { ...trial?.rule, type: name, nulls };
   const habit = trial && isDisputed(column) ? habitOf(rule) : undefined;
-  return { type, habit, assumed: isPlain ? undefined : rule };
+  if (!isPlain) return { type, habit, assumed: rule };
+  return column.isSheet && values[0] && isNumeric(type)
+    ? { type, habit, assumed: rule, isPlain }
+    : { type, habit };
 }
 
 /** Another program has added times in ISO 8601. A date is then midnight in UTC, but a time of day needs its zone. */

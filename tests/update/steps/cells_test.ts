@@ -1,5 +1,6 @@
 /** Goal: the changelog's steps for late texts and implied types work. Method: pipelines as the last release's manual has them. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { rowsXml, workbookOf } from "../../fixtures/formats/zips.ts";
 import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -45,6 +46,23 @@ Deno.test("a late text respells no cell under once, and its steps work", async (
     said: "",
     cells: ["NA", "A-7"],
   });
+});
+
+Deno.test("a sheet's numbers in text cells take a late text, as in CSV", async () => {
+  const filler = Array(3_000).fill(["7", "filler ".repeat(30)]);
+  const rows = [["code", "note"], ["12", "a"], ...filler, ["A-7", "c"]];
+  using folder = new CopyFolder().pipeline({
+    read: file({ path: "t.xlsx" }),
+    store: table("a.db"),
+  });
+  const book = workbookOf({ a: rowsXml(...rows) });
+  Deno.writeFileSync(`${folder.path}/t.xlsx`, book);
+  const { code, stderr } = await conveyor(folder, "once p.yaml");
+  assertEquals(code, 0, stderr);
+  assertEquals(
+    folder.rows("a.db", "select code, count(*) from t group by 1"),
+    [["12", 1], ["7", 3_000], ["A-7", 1]],
+  );
 });
 
 Deno.test("an array in a file of JSON lines names the format", async () => {

@@ -244,6 +244,11 @@ Deno.test("auto reads the texts of a sheet, and keeps its numbers", async () => 
   const late = await read(book(...Array(2_500).fill(1), "NA", "about 2"));
   assertMatch(late.all.slice(-2).join(), /^null,.*type text, found "about 2"/);
   assertMatch(late.warnings[0]!, /"c" has a late text/);
+  for (const news of ["2", "1.5", "NA", "1,200,300"]) {
+    const { all } = await read(book(...Array(2_500).fill("1"), news, "A-7"));
+    const isRespelled = /[A,]/.test(news);
+    assertMatch(all.at(-1)!, isRespelled ? /found "A-7"/ : /^"A-7"$/, news);
+  }
   // Excel shows the first as 3.3.
   const sums = await read(book(1.1 * 3, 3.333), { c: "decimal(10,2)" });
   assertMatch(sums.values, /^3\.3\|.*found 3\.333$/);
