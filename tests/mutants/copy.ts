@@ -1,5 +1,5 @@
 /** A copy of the source, in which one bug after another is planted. */
-import { cpSync, rmSync } from "node:fs";
+import { cpSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
 import {
   type Outcome,
@@ -12,7 +12,6 @@ import type { Edit } from "./mutant.ts";
 const root = new URL("../../", import.meta.url);
 /** What no test reads. */
 const leftOut = [
-  ".git",
   "conveyor",
   "coverage",
   "data",
@@ -37,11 +36,12 @@ export class Copy implements Disposable {
   /** Copies the source into the first folder that no other run holds. */
   static make(source: URL = root): Copy {
     const copy = Copy.#firstFree();
+    Deno.mkdirSync(copy.#folder);
     for (const { name } of Deno.readDirSync(source)) {
-      if (leftOut.includes(name)) continue;
-      cpSync(new URL(name, source), `${copy.#folder}/${name}`, {
-        recursive: true,
-      });
+      const from = new URL(name, source), to = `${copy.#folder}/${name}`;
+      // A test takes a release from the history.
+      if (name === ".git") symlinkSync(from, to);
+      else if (!leftOut.includes(name)) cpSync(from, to, { recursive: true });
     }
     return copy;
   }

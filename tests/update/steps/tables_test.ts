@@ -2,6 +2,7 @@
 import { connect, createServer } from "node:net";
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
+import { blockStepBytesMin } from "../../../lib/sql/limits.ts";
 import {
   postgresMissing,
   PostgresServer,
@@ -166,7 +167,9 @@ testOrSkip(postgresMissing, "the steps for PostgreSQL", async (t) => {
 
   await t.step("a sequence follows the ids of a plain copy", async () => {
     await sql`create table taken (id serial primary key, pad text)`;
-    const rows = Array.from({ length: 30_000 }, (_, at) => `${at + 1},x\n`);
+    // Only a large input goes to COPY as blocks.
+    const pad = "x".repeat(Math.ceil(4 * blockStepBytesMin / 30_000));
+    const rows = Array.from({ length: 30_000 }, (_, n) => `${n + 1},${pad}\n`);
     shop.write("in.csv", `id,pad\n${rows.join("")}`);
     await shop.ends(0, `copy in.csv ${url} --table taken --append`);
     assertEquals(
