@@ -14,6 +14,8 @@ export interface RowChange {
   readonly members: Members;
   /** The new row of an update, or the old row of a delete. */
   readonly row: string;
+  /** True if `row` lacks a column. By default, a delete of PostgreSQL has only the key. */
+  readonly isPartial: boolean;
   /** The key under which the target has the row. */
   readonly oldKey: string;
   readonly hasNewKey: boolean;
@@ -27,16 +29,19 @@ const parts = new JsonParts();
 export function rowChangeOf(record: Record): RowChange | undefined {
   const members = membersOf(record.payload);
   const op = JSON.parse(members.get("op") ?? "null");
-  const columns = keyColumnsOf(record);
-  if (op !== "update" && op !== "delete" || !columns?.length) return undefined;
+  if (op !== "update" && op !== "delete") return undefined;
+  const columns = columnsOf(record);
+  if (!columns?.key.length) return undefined;
   const before = members.get("before") ?? "null";
   const after = members.get("after") ?? "null";
-  const newKey = keyIn(after, columns);
-  const oldKey = keyIn(before, columns) ?? newKey;
+  const newKey = keyIn(after, columns.key);
+  const oldKey = keyIn(before, columns.key) ?? newKey;
   if (!oldKey) return undefined;
   const row = newKey ? after : before;
   const hasNewKey = newKey !== undefined && newKey !== oldKey;
-  return { op, record, members, row, oldKey, hasNewKey };
+  const values = membersOf(encoder.encode(row));
+  const isPartial = columns.all.some((name) => !values.has(name));
+  return { op, record, members, row, isPartial, oldKey, hasNewKey };
 }
 
 /** If the key has changed, `before` keeps the old one, so that a mirror still moves the row. */
@@ -76,11 +81,13 @@ function withOperation(record: Record, op: string, members: Members): Record {
 }
 
 /** In the order of the table, as in the key of a record. An earlier stage can have damaged the entry. */
-function keyColumnsOf({ metadata }: Record): readonly string[] | undefined {
+function columnsOf(
+  { metadata }: Record,
+): { all: readonly string[]; key: readonly string[] } | undefined {
   try {
     const table: SourceTable = JSON.parse(metadata[changeEntry.table]!);
-    return table.columns.map(([name]) => name)
-      .filter((name) => table.key.includes(name));
+    const all = table.columns.map(([name]) => name);
+    return { all, key: all.filter((name) => table.key.includes(name)) };
   } catch {
     return undefined;
   }

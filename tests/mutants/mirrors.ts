@@ -379,8 +379,24 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "update/steps/mirrors",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
-    from: "return change !== undefined;",
-    to: "return false;",
+    from: 'return change ? "call" : "end";',
+    to: 'return "end";',
+  }],
+}, {
+  name: "mirror guesses at a dropped delete: an archive loses its row",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/records/flow/calls/dropped_changes.ts",
+    from: "change.isPartial",
+    to: "false",
+  }],
+}, {
+  name: "mirror guesses at a dropped delete: a failing filter keeps its row",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/records/flow/calls/dropped_changes.ts",
+    from: 'failed: { insert: "filled",',
+    to: "failed: {",
   }],
 }, {
   name: "a stop lets later changes pass a dropped one",

@@ -187,8 +187,8 @@ export const tableMutants: readonly Mutant[] = [
     "a filter keeps a deleted row in a mirror",
     rows,
     "records/flow/calls/dropped_changes.ts",
-    ', filled: "delete"',
-    "",
+    '"key", filled: "delete"',
+    '"key"',
   ),
   mutant(
     "a router gives a dropped table only the new rows",

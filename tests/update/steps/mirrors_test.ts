@@ -9,6 +9,7 @@ import {
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
 
 class Shop extends OnceFolder {
   query(text: string): string {
@@ -56,7 +57,7 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
         { url, tables: ["people", "archive"], existing_rows: true },
         `(record) => {
       const { op, table, after } = record.json;
-      if (table === "public.people") return after?.agrees ? record : null;
+      if (table === "public.people") return !after || after.agrees ? record : null;
       return op === "insert" ? record : null;
     }`,
         { mirror: true },
@@ -81,37 +82,76 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
     },
   );
 
-  await t.step(
-    "a filter keeps deleted rows only if it sees their columns, and drops the delete",
-    async () => {
-      using shop = new Shop();
-      const tables = ["kept", "keyed", "passed"];
-      for (const name of tables) {
-        await sql.unsafe(
-          `create table ${name} (id int primary key, is_paid bool); insert into ${name} values (1, true);
-          alter table ${name} replica identity ${
-            name === "keyed" ? "default" : "full"
-          }`,
+  const orders = async (shop: Shop, table: string, identity = "default") => {
+    await sql.unsafe(
+      `create table ${table} (id int primary key, state text); alter table ${table} replica identity ${identity};
+      insert into ${table} values (1, 'paid'), (2, 'paid'), (3, 'open')`,
+    );
+    const source = { url, tables: [table], existing_rows: true, slot: table };
+    return {
+      run: (keeps: string, code: number) => {
+        const choose = `(record) => (${keeps})(record.json) ? record : null`;
+        shop.chain(source, choose, { mirror: true });
+        return shop.ends(code);
+      },
+      remove: () => sql.unsafe(`delete from ${table} where id <> 2`),
+      ids: () => shop.query(`select id from public_${table} order by id`),
+      [Symbol.asyncDispose]: async () => {
+        await until(async () =>
+          (await sql`select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = ${table} and not active`)
+            .length > 0
         );
-      }
-      shop.chain(
-        { url, tables, existing_rows: true, slot: "kept" },
-        `(record) => {
-      const { op, table, after } = record.json;
-      if (table !== "public.passed" && op === "delete") return null;
-      return !after || after.is_paid ? record : null;
-    }`,
-        { mirror: true },
+      },
+    };
+  };
+  const archive =
+    "({ op, after }) => op !== 'delete' && after.state === 'paid'";
+
+  await t.step("a dropped delete with one reading needs no step", async () => {
+    const cases = [
+      [archive, "full", "1,2"],
+      ["({ after }) => after?.state === 'paid'", "default", "2"],
+      ["({ after }) => after?.state.startsWith('p')", "default", "2"],
+      [
+        "({ op, after }) => op !== 'delete' && after.state.trim()",
+        "default",
+        "1,2,3",
+      ],
+    ] as const;
+    for (const [n, [keeps, identity, ids]] of cases.entries()) {
+      using shop = new Shop();
+      await using table = await orders(shop, `clear_${n}`, identity);
+      await table.run(keeps, 0);
+      await table.remove();
+      await table.run(keeps, 0);
+      assertEquals(table.ids(), ids);
+    }
+  });
+
+  await t.step("one with two readings waits for the function", async () => {
+    const keep =
+      "({ op, after }) => op !== 'delete' && (after.state === undefined || after.state === 'paid')";
+    const remove = "({ after }) => !after || after.state === 'paid'";
+    const guarded = "({ after }) => after !== null && after.state === 'paid'";
+    const cases = [
+      [archive, "default", keep, "1,2"],
+      [guarded, "full", keep, "1,2"],
+      [guarded, "default", remove, "2"],
+    ] as const;
+    for (const [n, [keeps, identity, mended, ids]] of cases.entries()) {
+      using shop = new Shop();
+      await using table = await orders(shop, `unclear_${n}`, identity);
+      await table.run(keeps, 0);
+      await table.remove();
+      assertMatch(
+        await table.run(keeps, 78),
+        /unclear_\d.*dropped a delete.*To remove.*To keep/,
       );
-      await shop.ends(0);
-      await sql.unsafe(tables.map((name) => `delete from ${name}`).join(";"));
-      await shop.ends(0);
-      assertEquals(
-        tables.map((name) => shop.query(`select id from public_${name}`)),
-        ["1", "", ""],
-      );
-    },
-  );
+      assertEquals(table.ids(), "1,2");
+      await table.run(mended, 0);
+      assertEquals(table.ids(), ids);
+    }
+  });
 
   await t.step(
     "a reshaped delete marks its row only with another type",
@@ -173,8 +213,8 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
       insert into notes select n, true, repeat('a', 9000) from generate_series(1, 4) n`,
     );
     await using service = await serveTransform((record) => {
-      const { op, after } = record.json;
-      return op === "notice" || after?.is_shown && after.body ? record : null;
+      const { after } = record.json;
+      return !after || after.is_shown && after.body ? record : null;
     }, { address: "127.0.0.1:0" });
     const source = {
       url,

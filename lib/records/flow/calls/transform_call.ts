@@ -11,7 +11,13 @@ import {
   readAnswer,
 } from "../../../data/function_answer.ts";
 import { replicasKeptMax } from "../../limits.ts";
-import { type ChangeForm, DroppedChanges } from "./dropped_changes.ts";
+import {
+  type ChangeForm,
+  DroppedChanges,
+  type FollowUp,
+  isPlainFilter,
+  unclearDelete,
+} from "./dropped_changes.ts";
 import { KeptRemovals } from "./kept_removals.ts";
 import { batchCodec } from "../../../../proto/shared_codecs.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
@@ -292,8 +298,10 @@ export class TransformCall implements StageCall {
   }
 
   #fail(position: number, status: RecordStatus, failure: Failure): void {
-    if (this.#batch.dropped?.isQuestion(position)) this.#end(position);
-    else this.#batch.fail(position, status, failure);
+    const { dropped } = this.#batch;
+    if (dropped?.isQuestion(position)) {
+      this.#follow(dropped.advance(position, "failed"), position);
+    } else this.#batch.fail(position, status, failure);
   }
 
   #end(position: number): void {
@@ -305,13 +313,22 @@ export class TransformCall implements StageCall {
   #drop(position: number): void {
     if (!this.#settings.stopsAtFailure) return this.#end(position);
     const batch = this.#batch, { view } = batch.buffer(position);
-    batch.dropped ??= new DroppedChanges();
+    const { hosted } = this.#settings.selector;
+    const code = hosted?.kind === "function" ? hosted.code : undefined;
+    batch.dropped ??= new DroppedChanges(isPlainFilter(code));
     const index = batch.indexes[position]!;
-    this.#callAgainIf(batch.dropped.drop(position, view, index), position);
+    this.#follow(batch.dropped.drop(position, view, index), position);
   }
 
-  #callAgainIf(isNeeded: boolean, position: number): void {
-    if (!isNeeded) return this.#end(position);
+  #follow(step: FollowUp, position: number): void {
+    if (step === "end") return this.#end(position);
+    if (step === "stop") {
+      return this.#batch.fail(
+        position,
+        RecordStatus.FailedForGood,
+        unclearDelete,
+      );
+    }
     this.#batch.setOutputs(position, 0, 0);
     this.#again.push(position);
   }
@@ -326,8 +343,7 @@ export class TransformCall implements StageCall {
     const batch = this.#batch;
     if (start === end) return this.#drop(position);
     if (batch.dropped?.isQuestion(position)) {
-      const isOpen = batch.dropped.advance(position, "kept");
-      return this.#callAgainIf(isOpen, position);
+      return this.#follow(batch.dropped.advance(position, "kept"), position);
     }
     this.#removals?.note(position, view, start, end);
     const slot = batch.slots[position]!;

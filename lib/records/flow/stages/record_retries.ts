@@ -63,7 +63,10 @@ export class RecordRetries {
   passed(positions: Uint32Array): NextStep {
     const { batch, service } = this.#calling;
     const done = batch.positionsWith(positions, RecordStatus.Done);
-    for (const position of done) batch.failures.delete(position);
+    for (const position of done) {
+      // A dropped change has further calls, so it can still hold up the lane.
+      if (!batch.dropped?.formAt(position)) batch.failures.delete(position);
+    }
     this.refusal = undefined;
     this.#turnedAway.passed(positions);
     service.isolation.release(batch);

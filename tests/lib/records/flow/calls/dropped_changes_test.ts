@@ -1,5 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { DroppedChanges } from "../../../../../lib/records/flow/calls/dropped_changes.ts";
+import {
+  DroppedChanges,
+  isPlainFilter,
+} from "../../../../../lib/records/flow/calls/dropped_changes.ts";
 import { RecordView } from "../../../../../proto/record_view.ts";
 import { batchCodec } from "../../../../../proto/shared_codecs.ts";
 
@@ -14,11 +17,11 @@ Deno.test("a dropped change becomes an insert, and then a delete", () => {
     })),
   });
   const view = new RecordView().reset(bytes).addBatch(0, bytes.length);
-  const dropped = new DroppedChanges(), all = [0, 1, 2];
+  const dropped = new DroppedChanges(false), all = [0, 1, 2];
   assertEquals(all.map((at) => dropped.drop(at, view, at)), [
-    false,
-    true,
-    true,
+    "end",
+    "call",
+    "call",
   ]);
   assertEquals(all.map((at) => dropped.isQuestion(at)), [false, false, true]);
   assertEquals([...dropped.alike(Uint32Array.of(1, 2, 0))], [1, 2]);
@@ -28,4 +31,25 @@ Deno.test("a dropped change becomes an insert, and then a delete", () => {
     "s.t.delete",
   ]);
   assertEquals(dropped.isQuestion(2), false);
+});
+
+Deno.test("code that could look for a delete is no plain filter", () => {
+  const plain = [
+    "r.json.after?.agrees ? r : null",
+    "after && after.agrees ? r : null",
+    "!r.json.after?.agrees ? null : r",
+  ];
+  const others = [
+    undefined,
+    "const row = r.json.after; if (!row) return null",
+    ...[
+      "op === 'delete'",
+      "r.recordType.endsWith('.delete')",
+      "before",
+      "!after",
+      "!r.json.after",
+      "after === null",
+    ].map((test) => `${test} ? null : after?.agrees ? r : null`),
+  ];
+  assertEquals([...plain, ...others].filter(isPlainFilter), plain);
 });
