@@ -44,6 +44,10 @@ const generalError = 1;
 const corrupt = 11;
 const notADatabase = 26;
 
+/** A byte of the header. SQLite knows the versions up to 2. */
+const writeVersionAt = 18;
+const writeVersionMax = 2;
+
 const schema = `
   create table head (sealed text);
   insert into head values ('');
@@ -80,12 +84,23 @@ export function isDamage(error: unknown): boolean {
     [generalError, corrupt, notADatabase].includes(errcode & 0xff);
 }
 
+/** With a later version, SQLite refuses each write with the same error as on a read-only disk. */
+function requireWriteVersion(path: string): void {
+  using file = Deno.openSync(path);
+  const header = new Uint8Array(writeVersionAt + 1);
+  file.readSync(header);
+  if (header[writeVersionAt]! > writeVersionMax) {
+    throw new DamageError("its header has a wrong version");
+  }
+}
+
 export class Tables {
   readonly #database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
 
   /** With `isDamaged`, the file is only read, and may be shorter than its header says. */
   constructor(path: string, isDamaged = false) {
+    if (!isDamaged) requireWriteVersion(path);
     const options = { readOnly: isDamaged, defensive: !isDamaged };
     this.#database = new DatabaseSync(path, options);
     try {
