@@ -18,6 +18,7 @@ import { wordFilterAt } from "./service_words.ts";
 import { Reach } from "./reach.ts";
 import type { Caller } from "./tokens_file.ts";
 import { permittedAt } from "./method_roles.ts";
+import { replaceMethod } from "../runtime/replace_method.ts";
 
 type Call = grpc.ServerInterceptingCallInterface;
 type Identity = ReturnType<Access["identify"]>;
@@ -54,7 +55,7 @@ export class CallGate {
     const start = call.start.bind(call);
     const isStream = method.responseStream || method.requestStream;
     const number = isStream ? ++this.#streamsOpened : undefined;
-    call.start = (listener) =>
+    replaceMethod(call, "start", (listener) =>
       start({
         ...listener,
         onReceiveMetadata: (metadata) => {
@@ -112,7 +113,7 @@ export class CallGate {
           }
           listener.onCancel();
         },
-      });
+      }));
     return call as grpc.ServerInterceptingCall;
   };
 

@@ -1,6 +1,7 @@
 /** Lets a server refuse a call by its headers, before it reads a message. */
 import type { Code } from "../../base/errors.ts";
 import { grpc } from "../runtime/grpc.ts";
+import { replaceMethod } from "../runtime/replace_method.ts";
 
 export interface ArrivedCall {
   readonly path: string;
@@ -23,7 +24,7 @@ export function headerGate(
   // Changes the call instead of wrapping it, because served_stream.ts needs its HTTP/2 stream.
   return ({ path }, call) => {
     const start = call.start.bind(call);
-    call.start = (listener) =>
+    replaceMethod(call, "start", (listener) =>
       start({
         ...listener,
         onReceiveMetadata: (headers) => {
@@ -40,7 +41,7 @@ export function headerGate(
           const code = refusal.code as number;
           call.sendStatus({ code, details: refusal.message, metadata });
         },
-      });
+      }));
     return call as grpc.ServerInterceptingCall;
   };
 }

@@ -7,6 +7,7 @@ import { CompressionFilterFactory } from "@grpc/grpc-js/build/src/compression-fi
 import { prefixBytes } from "../../base/byte_pool.ts";
 import { asConveyorError, Code } from "../../base/errors.ts";
 import type { grpc } from "./grpc.ts";
+import { replaceMethod } from "./replace_method.ts";
 
 export interface MessageCoding {
   /** The value of `grpc-encoding`. */
@@ -59,12 +60,16 @@ function withCoding(filter: Filter, coding: MessageCoding): Filter {
   };
   const { receiveMetadata } = filter;
   // A server in Go answers with the compression of the request, whatever the client accepts.
-  filter.receiveMetadata = (metadata) => {
+  replaceMethod(filter, "receiveMetadata", (metadata) => {
     if (metadata.get("grpc-encoding")[0] === coding.name) {
-      filter.receiveMessage = async (frame) => unpacked(await frame, coding);
+      replaceMethod(
+        filter,
+        "receiveMessage",
+        async (frame) => unpacked(await frame, coding),
+      );
     }
     return receiveMetadata.call(filter, metadata);
-  };
+  });
   return filter;
 }
 
@@ -82,10 +87,14 @@ export function decompressing(coding: MessageCoding): grpc.ServerInterceptor {
   return (_, call) => {
     const served = call as unknown as ServedCall;
     const { decompressMessage } = served;
-    served.decompressMessage = (frame, encoding) =>
-      encoding === coding.name
-        ? unpacked(frame, coding)
-        : decompressMessage.call(served, frame, encoding);
+    replaceMethod(
+      served,
+      "decompressMessage",
+      (frame, encoding) =>
+        encoding === coding.name
+          ? unpacked(frame, coding)
+          : decompressMessage.call(served, frame, encoding),
+    );
     return call as grpc.ServerInterceptingCall;
   };
 }
@@ -99,7 +108,7 @@ export function decompressingInTurn(): grpc.ServerInterceptor {
   return (_, call) => {
     const served = call as unknown as ServedCall;
     const { decompressMessage } = served;
-    served.decompressMessage = (frame, encoding) => {
+    replaceMethod(served, "decompressMessage", (frame, encoding) => {
       if (encoding === "identity") {
         return decompressMessage.call(served, frame, encoding);
       }
@@ -113,7 +122,7 @@ export function decompressingInTurn(): grpc.ServerInterceptor {
       });
       turn = expanded.then(nextLoop, nextLoop);
       return expanded;
-    };
+    });
     return call as grpc.ServerInterceptingCall;
   };
 }

@@ -12,6 +12,7 @@ import { endLoan, lendWithPrefix, prefixBytes } from "../../base/byte_pool.ts";
 import { releasedBytesMin } from "../limits.ts";
 import { bytesOf } from "./message_stream.ts";
 import { releaseBytes } from "./release_bytes.ts";
+import { replaceMethod } from "./replace_method.ts";
 
 /** What to do with each framed message once it is written. */
 const frames: WeakMap<Uint8Array, (frame: Uint8Array) => void> = new WeakMap();
@@ -60,11 +61,11 @@ function watchClients(filters: Filters): void {
     const filter = createFilter.call(this);
     if (this.options["grpc.enable_retries"] !== 0) return filter;
     const sendMessage = filter.sendMessage;
-    filter.sendMessage = async (message) => {
+    replaceMethod(filter, "sendMessage", async (message) => {
       const sent = await sendMessage.call(filter, message);
       remember(sent.message);
       return sent;
-    };
+    });
     return filter;
   };
 }
