@@ -84,7 +84,9 @@ export class RecordRewriter implements RecordRanges {
   reset(): void {
     // A large batch is mostly followed by another, for which a new buffer would grow again.
     const keptMax = Math.max(spareOutputBytesMax, 4 * this.length);
-    if (this.bytes.length > keptMax) this.#out = new ByteWriter();
+    if (this.bytes.length > keptMax) {
+      this.#out = new ByteWriter(new Uint8Array(spareOutputBytesMax));
+    }
     this.#out.length = this.count = 0;
   }
 

@@ -2,7 +2,8 @@
  * The file of a pipeline's buffer, as its stages share it in their one Worker. All batches that wait get one
  * flush. Between the writes, short steps delete settled records and shrink the file.
  *
- * A write first deletes expired records, and takes their pages. SQLite then need not overwrite those with zeros.
+ * A large write first deletes expired records, and takes their pages. SQLite then need not overwrite those with zeros.
+ * A small one leaves that to the steps: rows that share pages would make it write three times as many.
  */
 import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
@@ -18,6 +19,7 @@ import type { DiskOptions } from "./definition.ts";
 import { addLog, type Head, indexOf, type LogName } from "./head.ts";
 import {
   diskLogAgeMs,
+  diskPageBytes,
   diskQuietMs,
   diskShrinkAfterMs,
   diskStepBytes,
@@ -378,7 +380,7 @@ export class BufferFile {
 
 /** Deletes settled records for a message of `bytes`. Returns the limit if it has no room even then. */
 function makeRoom({ logs, room }: View, bytes: number): Limit | undefined {
-  logs.trim(logs.expiredEnds(), bytes);
+  if (bytes >= diskPageBytes) logs.trim(logs.expiredEnds(), bytes);
   if (!limitFor(room(), bytes) || logs.evict(bytes)) return undefined;
   const left = room();
   return mayUseReserve(left, bytes, logs.backlogBytes())

@@ -2,6 +2,12 @@
 /**
  * Recognises records that were written to a partition twice, by their idempotency keys. Message ids
  * cannot do that, because a source that sends records again forms other batches.
+ *
+ * The keys that the router makes for one partition ascend. Such a key cannot be a repeat, so it is only appended:
+ *
+ *   a1 a2 a3   are appended
+ *   a2         is not above a3, so a1 to a3 enter the hash table, which finds it
+ *   a4         is appended
  */
 import { grown } from "../../../proto/record_ids.ts";
 import { crc32cIn } from "../../base/crc32c.ts";
@@ -37,13 +43,16 @@ export class RecentKeys {
       this.#newerSinceMs = atMs;
     }
     const newer = this.#newer, older = this.#older;
-    const hash = crc32cIn(view, start, end) | 0;
-    const entry = newer.find(hash, view, start, end);
-    // After a reset of its offsets, a source can use a number again for another record.
-    if (entry > 0) return newer.swapChecksum(entry, checksum) === checksum;
-    const old = older.find(hash, view, start, end);
-    if (old > 0 && older.checksum(old) === checksum) return true;
-    newer.add(hash, view, start, end, checksum);
+    const isHighest = newer.isAllBelow(view, start, end);
+    if (!isHighest || !older.isAllBelow(view, start, end)) {
+      const hash = crc32cIn(view, start, end) | 0;
+      const entry = newer.find(hash, view, start, end);
+      // After a reset of its offsets, a source can use a number again for another record.
+      if (entry > 0) return newer.swapChecksum(entry, checksum) === checksum;
+      const old = older.find(hash, view, start, end);
+      if (old > 0 && older.checksum(old) === checksum) return true;
+    }
+    newer.add(view, start, end, checksum, isHighest);
     return false;
   }
 
@@ -66,31 +75,44 @@ class Generation {
   /** By entry: the end of its key, and its checksum. */
   #ends: Uint32Array = new Uint32Array(16);
   #checksums: Uint32Array = new Uint32Array(16);
+  /** The entries up to this one have a slot. */
+  #placed = 0;
+  /** The entry with the highest key. */
+  #highest = 0;
+
+  isAllBelow(view: DataView, start: number, end: number): boolean {
+    return this.size === 0 ||
+      this.#compare(this.#highest, view, start, end) < 0;
+  }
 
   /** The entry with this key, or 0. */
   find(hash: number, view: DataView, start: number, end: number): number {
+    while (this.#placed < this.size) this.#placeNext();
     const slots = this.#slots, mask = slots.length - 2;
     for (let at = hash & mask;; at = at + 2 & mask) {
       const entry = slots[at + 1]!;
       if (entry === 0) return 0;
-      if (slots[at] === hash && this.#has(entry, view, start, end)) {
+      if (slots[at] === hash && this.#compare(entry, view, start, end) === 0) {
         return entry;
       }
     }
   }
 
   add(
-    hash: number,
     view: DataView,
     start: number,
     end: number,
     checksum: number,
+    isHighest: boolean,
   ): void {
     const entry = ++this.size;
-    if (4 * entry > this.#slots.length) this.#grow();
+    if (entry === this.#ends.length) {
+      this.#ends = grown(this.#ends, 2 * entry);
+      this.#checksums = grown(this.#checksums, 2 * entry);
+    }
     this.#ends[entry] = this.#keys.range(view, start, end).length;
     this.#checksums[entry] = checksum;
-    this.#place(hash, entry);
+    if (isHighest) this.#highest = entry;
   }
 
   checksum(entry: number): number {
@@ -106,17 +128,30 @@ class Generation {
 
   clear(): this {
     this.#slots.fill(0);
-    this.size = this.#keys.length = 0;
+    this.size = this.#placed = this.#keys.length = 0;
     return this;
   }
 
-  #has(entry: number, view: DataView, start: number, end: number): boolean {
-    const { bytes } = this.#keys, own = this.#ends[entry - 1]!;
-    if (this.#ends[entry]! - own !== end - start) return false;
-    for (let i = 0; i < end - start; i++) {
-      if (bytes[own + i] !== view.getUint8(start + i)) return false;
+  /** Negative if the entry has the lower key. A shorter key is lower. */
+  #compare(entry: number, view: DataView, start: number, end: number): number {
+    const keys = this.#keys.view, own = this.#ends[entry - 1]! | 0;
+    const length = end - start | 0;
+    let order = this.#ends[entry]! - own - length | 0, i = 0;
+    if (order !== 0) return order;
+    while (
+      i + 4 <= length && keys.getInt32(own + i) === view.getInt32(start + i)
+    ) i += 4;
+    for (; order === 0 && i < length; i++) {
+      order = keys.getUint8(own + i) - view.getUint8(start + i);
     }
-    return true;
+    return order;
+  }
+
+  #placeNext(): void {
+    const entry = ++this.#placed, ends = this.#ends;
+    if (4 * entry > this.#slots.length) this.#grow();
+    const hash = crc32cIn(this.#keys.view, ends[entry - 1]!, ends[entry]!);
+    this.#place(hash | 0, entry);
   }
 
   #place(hash: number, entry: number): void {
@@ -130,8 +165,6 @@ class Generation {
   #grow(): void {
     const slots = this.#slots;
     this.#slots = new Int32Array(2 * slots.length);
-    this.#ends = grown(this.#ends, slots.length / 2 + 1);
-    this.#checksums = grown(this.#checksums, slots.length / 2 + 1);
     for (let at = 0; at < slots.length; at += 2) {
       if (slots[at + 1] !== 0) this.#place(slots[at]!, slots[at + 1]!);
     }

@@ -39,7 +39,23 @@ Deno.test("RecentKeys tells keys with equal hashes apart", () => {
     const hash = crc32c(new TextEncoder().encode(key)), twin = seen.get(hash);
     seen.set(hash, key);
     if (twin === undefined) continue;
-    return assertEquals([isRepeat(twin), isRepeat(key)], [false, false]);
+    const keys = ["~".repeat(30), twin, key];
+    return assertEquals(keys.filter((each) => isRepeat(each)), []);
+  }
+});
+
+Deno.test("RecentKeys finds a repeat at each place in ascending keys, also across two generations", () => {
+  const keys = Array.from(
+    { length: 38 },
+    (_, n) => `${"k".repeat(n % 3 + 5)}${90 + n}`,
+  )
+    .sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
+  for (let sent = 1; sent < keys.length; sent++) {
+    for (let from = 0; from < sent; from++) {
+      const isRepeat = repeatsIn(20);
+      const arrivals = [...keys.slice(0, sent), ...keys.slice(from), ...keys];
+      assertEquals(arrivals.filter((key) => !isRepeat(key)), keys);
+    }
   }
 });
 
