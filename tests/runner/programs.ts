@@ -38,6 +38,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       once: run("tests/bench/once_bench.ts"),
       pairs: run("tests/bench/pairs_bench.ts"),
       parquet: run("tests/bench/parquet_bench.ts"),
+      prices: run("tests/bench/prices_bench.ts"),
       quiet: run("tests/bench/quiet_bench.ts"),
       raft: run("tests/bench/raft_bench.ts"),
       registry: run("tests/bench/registry_bench.ts"),

@@ -1,0 +1,51 @@
+/** Measures the CPU time of a record. It reads no clock, so it also works on a busy machine. */
+import { cpuMsOf, treeOf } from "../process_usage.ts";
+
+/** What a cell of the table repeats. */
+export interface Work {
+  /** The processes that count, with their children. */
+  readonly pids: readonly number[];
+  /** The records of one step. */
+  readonly records: number;
+  /** Makes the input of a round. Its time does not count. */
+  prepare?(steps: number): Promise<void>;
+  run(steps: number): Promise<void>;
+  /** Throws unless the records of all rounds have arrived. Its time does not count. */
+  check(): void | Promise<void>;
+}
+
+/** The children of the bench's own process are routers, which count only if they are named. */
+function spentMs(pids: readonly number[]): number {
+  return pids.flatMap((pid) => pid === Deno.pid ? [pid] : treeOf(pid))
+    .reduce((sum, pid) => sum + cpuMsOf(pid), 0);
+}
+
+async function round(
+  work: Work,
+  steps: number,
+): Promise<{ allMs: number; countedMs: number }> {
+  const all = [...new Set([Deno.pid, ...work.pids])];
+  const startMs = spentMs(all);
+  await work.prepare?.(steps);
+  const beforeMs = spentMs(work.pids);
+  await work.run(steps);
+  const countedMs = spentMs(work.pids) - beforeMs;
+  await work.check();
+  return { allMs: spentMs(all) - startMs, countedMs };
+}
+
+/** Growing rounds warm the code up, until one takes about `roundMs` in all processes together. That one counts. */
+export async function microsecondsOf(
+  work: Work,
+  roundMs: number,
+): Promise<number> {
+  // The first step loads modules.
+  await round(work, 1);
+  for (let steps = 1;;) {
+    const { allMs, countedMs } = await round(work, steps);
+    if (allMs > 0.7 * roundMs) {
+      return countedMs * 1_000 / (steps * work.records);
+    }
+    steps = Math.ceil(steps * Math.min(3, roundMs / allMs));
+  }
+}
