@@ -39,14 +39,14 @@ await using router = await HostedRouter.start();
 
 async function pricesOf(
   feature: Feature,
-  { at = router, hasBatches = true } = {},
+  { at = router, hasBatches = true, ms = roundMs } = {},
 ): Promise<Prices> {
   const prices = [];
   for (const shape of shapes) {
     await using cell = new Cell(at, shape);
     prices.push(
       hasBatches || shape.batch > 1
-        ? await microsecondsOf(await feature(cell), roundMs)
+        ? await microsecondsOf(await feature(cell), ms)
         : undefined,
     );
   }
@@ -82,8 +82,13 @@ async function sidecar(): Promise<Prices> {
   return await warmPricesOf(flow.sidecar(router, row));
 }
 
+/** In a shared router, the erasure would copy the dead letters of other rows. Most of a round makes the input. */
+async function replay(): Promise<Prices> {
+  await using at = await HostedRouter.start();
+  return await pricesOf(letters.replayLetters, { at, ms: 4 * roundMs });
+}
+
 const unbatched = { hasBatches: false };
-/** A replay is last, because the router erases its dead letters some seconds later. */
 const rows: Record<string, () => Promise<Prices>> = {
   "dedupe": () => pricesOf(flow.dedupe),
   "rate": () => pricesOf(flow.rate),
@@ -104,7 +109,7 @@ const rows: Record<string, () => Promise<Prices>> = {
   "make-letters": () => pricesOf(letters.makeLetters),
   "list-letters": () => pricesOf(letters.listLetters),
   "search-letters": () => pricesOf(letters.searchLetters, unbatched),
-  "replay-letters": () => pricesOf(letters.replayLetters),
+  "replay-letters": replay,
 };
 
 function printRow(name: string, cells: readonly string[]): void {

@@ -31,8 +31,12 @@ export interface KvFile {
 export interface MarkedKv extends Kv {
   readonly mark: StoreMark;
   readonly path: string;
-  /** Up to `limit` entries of the whole file, from the key `start` on. */
-  page(start: Deno.KvKey | undefined, limit: number): Promise<KvEntry[]>;
+  /** Up to `limit` entries of the whole file, from the key `start` on. With a `start`, an `end` is the first key to leave out. */
+  page(
+    start: Deno.KvKey | undefined,
+    limit: number,
+    end?: Deno.KvKey,
+  ): Promise<KvEntry[]>;
   /** Puts the finished draft in the place of the file. No call may be running, and `reopen` must follow, also after a failure. */
   replaceBy(draft: KvDraft): Promise<void>;
   /** Does nothing if the file is open. */
@@ -66,12 +70,17 @@ export async function openKvFile(where: KvFile): Promise<MarkedKv> {
       get: (key) => kv.get(key),
       list: (selector, options) => kv.list(selector, options),
       atomic: () => kv.atomic(),
-      page: (start, limit) =>
+      page: (start, limit, end) =>
         Array.fromAsync(
-          kv.list({ prefix: [], ...start && { start } }, {
-            limit,
-            batchSize: kvPageValuesAtOnce,
-          }),
+          kv.list(
+            start && end
+              ? { start, end }
+              : { prefix: [], ...start && { start } },
+            {
+              limit,
+              batchSize: kvPageValuesAtOnce,
+            },
+          ),
         ),
       replaceBy: (draft) => {
         closeFile();

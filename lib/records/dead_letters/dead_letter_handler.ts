@@ -85,7 +85,14 @@ export interface DeadLetterParts extends LetterReplayParts {
     & ReplayedLetters
     & Pick<
       KvDeadLetters,
-      "adopt" | "discard" | "heldIds" | "list" | "put" | "slices" | "stats"
+      | "adopt"
+      | "discard"
+      | "get"
+      | "heldIds"
+      | "list"
+      | "put"
+      | "slices"
+      | "stats"
     >;
   /** Stores the dead letters of a pipeline. */
   readonly boundsOf: (pipelineId: string) => LetterBounds;
@@ -108,7 +115,12 @@ export class DeadLetterHandler implements Handlers<ServedMethods> {
   ): AsyncGenerator<Uint8Array, void, void> {
     let sent = 0;
     const { letters } = this.#parts;
-    for await (const letter of letters.list(filterOf(filter), pageToken)) {
+    const page = letters.list(
+      filterOf(filter),
+      pageToken,
+      pageSize || undefined,
+    );
+    for await (const letter of page) {
       if (signal.aborted) return;
       yield this.#encode(letter);
       if (++sent === pageSize) return;

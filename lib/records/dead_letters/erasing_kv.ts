@@ -73,18 +73,24 @@ export class ErasingKv {
   #isClosing = false;
   /** True until the new file is open. Meanwhile a read waits for its turn. */
   #isReplacing = false;
-  readonly #reads: Set<Promise<KvEntry>> = new Set();
+  readonly #reads: Set<Promise<unknown>> = new Set();
 
   constructor(parts: ErasingKvParts) {
     this.#parts = parts;
   }
 
   get(key: Deno.KvKey): Promise<KvEntry> {
-    const { kv } = this.#parts;
-    if (this.#isReplacing) return this.#inTurn(() => kv.get(key));
-    const read = kv.get(key).finally(() => this.#reads.delete(read));
-    this.#reads.add(read);
-    return read;
+    return this.#read(() => this.#parts.kv.get(key));
+  }
+
+  /** Up to `limit` entries, from the key `first` to the key `last`. */
+  range(
+    first: Deno.KvKey,
+    last: Deno.KvKey,
+    limit: number,
+  ): Promise<KvEntry[]> {
+    const end = [...last, lowestKeyPart];
+    return this.#read(() => this.#parts.kv.page(first, limit, end));
   }
 
   /** The writes must leave room for the identity and the note. */
@@ -131,6 +137,13 @@ export class ErasingKv {
     await this.erase();
     await this.#lastTurn;
     this.#parts.kv.close();
+  }
+
+  #read<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#isReplacing) return this.#inTurn(work);
+    const read = work().finally(() => this.#reads.delete(read));
+    this.#reads.add(read);
+    return read;
   }
 
   #eraseLater(): void {

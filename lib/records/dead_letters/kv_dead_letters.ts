@@ -33,7 +33,12 @@ import type {
   LetterStats,
 } from "./letter.ts";
 import type { IndexedLetter } from "./letter_index.ts";
-import { LetterReader, portions } from "./letter_reader.ts";
+import {
+  LetterReader,
+  portions,
+  type Reading,
+  undamaged,
+} from "./letter_reader.ts";
 import { LetterIntake, type LetterIntakeParts } from "./letter_intake.ts";
 import { removeWrites } from "./letter_record.ts";
 import { putIntoSink } from "./sink_letters.ts";
@@ -87,11 +92,11 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   #closing: Promise<void> | undefined;
 
   constructor(parts: KvDeadLettersParts) {
-    const { kv, place, index, clock, scheduler } = parts;
+    const { kv, index, clock, scheduler } = parts;
     this.#parts = parts;
     this.#clock = new SteadyClock(clock);
     this.#writer = parts.writer;
-    this.#reader = new LetterReader(kv, place, index, scheduler, parts.writer);
+    this.#reader = new LetterReader(parts);
     this.#intake = new LetterIntake(parts);
     this.storeId = parts.storeId;
     this.firstStamp = kv.stamp;
@@ -159,28 +164,35 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   /** Reads a dead letter; undefined if it is not stored. */
   async get(id: string): Promise<KeptLetter | undefined> {
     checkOpen(this.#closing !== undefined);
-    const { index, nodeId } = this.#parts;
+    const { index } = this.#parts;
     const letter = index.get(id);
     if (letter === undefined || index.isOver(id, this.#clock.expiryMs())) {
       return undefined;
     }
-    const read = await this.#reader.read(letter);
-    return read && { ...read, nodeId };
+    return undamaged(await this.#reader.read([letter]))[0];
   }
 
-  /** The dead letters that `filter` selects, with ids after `after`, in ascending order. */
+  /** Reads one of the `portions` of a slice. */
+  async read(letters: readonly IndexedLetter[]): Promise<Reading[]> {
+    // A call of the KV can end at once, and then gives other work no turn.
+    await new Promise<void>((resolve) => this.#parts.scheduler.soon(resolve));
+    checkOpen(this.#closing !== undefined);
+    return await this.#reader.read(letters);
+  }
+
+  /**
+   * The dead letters that `filter` selects, with ids after `after`, in ascending order. If the caller
+   * stops after `wanted` of them, few others are read.
+   */
   async *list(
     filter: LetterFilter = {},
     after = "",
+    wanted?: number,
   ): AsyncGenerator<KeptLetter, void, void> {
-    const { nodeId } = this.#parts;
-    for await (const letters of this.slices(filter, after)) {
+    const { expiryMs } = this.#clock;
+    for await (const letters of this.#slices(filter, after, expiryMs, wanted)) {
       for (const some of portions(letters)) {
-        checkOpen(this.#closing !== undefined);
-        const read = await Promise.all(
-          some.map((letter) => this.#reader.read(letter)),
-        );
-        for (const letter of read) if (letter) yield { ...letter, nodeId };
+        for (const letter of undamaged(await this.read(some))) yield letter;
       }
     }
   }
@@ -198,6 +210,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     filter: LetterFilter,
     after: string,
     expiryMs: () => number,
+    foundMax?: number,
   ): AsyncGenerator<readonly IndexedLetter[], void, void> {
     const { index, scheduler } = this.#parts;
     for (let from: string | undefined = after; from !== undefined;) {
@@ -207,6 +220,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
         expiryMs(),
         from,
         letterSliceMax,
+        foundMax,
       );
       yield slice.letters;
       from = slice.next;

@@ -9,8 +9,9 @@ import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { LetterFilter } from "./letter.ts";
 import { type IndexedLetter, kindKey } from "./letter_index.ts";
 import { type LetterMatch, letterMatch } from "./letter_match.ts";
+import { portions, undamaged } from "./letter_reader.ts";
 
-type Store = Pick<KvDeadLetters, "slices" | "list">;
+type Store = Pick<KvDeadLetters, "slices" | "read">;
 
 interface Matches {
   readonly found: readonly IndexedLetter[];
@@ -50,11 +51,13 @@ async function matches(
 ): Promise<Matches> {
   const found = new Set<string>();
   const failures: string[] = [];
-  for await (const letter of store.list({ ids: letters.map(({ id }) => id) })) {
+  for (const some of portions(letters)) {
     if (signal.aborted) break;
-    const verdict = match(letter);
-    if (verdict === true) found.add(letter.id);
-    else if (verdict !== false) failures.push(verdict);
+    for (const letter of undamaged(await store.read(some))) {
+      const verdict = match(letter);
+      if (verdict === true) found.add(letter.id);
+      else if (verdict !== false) failures.push(verdict);
+    }
   }
   return { found: letters.filter(({ id }) => found.has(id)), failures };
 }

@@ -143,19 +143,23 @@ export class LetterIndex {
 
   /**
    * Checks the next `most` dead letters after the id `after`, and returns those that match
-   * `filter`.
+   * `filter`. It ends early with `foundMax` of them.
    */
   slice(
     filter: LetterFilter,
     nowMs: number,
     after: string,
     most: number,
+    foundMax = most,
   ): LetterSlice {
     const letters: IndexedLetter[] = [];
     let seen = 0;
     let last = after;
-    for (const letter of this.#from(filter, after)) {
-      if (seen++ === most) return { letters, next: last };
+    const { ids } = filter;
+    for (const letter of ids ? this.#among(ids, after) : this.after(after)) {
+      if (seen++ === most || letters.length === foundMax) {
+        return { letters, next: last };
+      }
       last = letter.id;
       if (selects(filter, letter) && !this.#isOver(letter, nowMs)) {
         letters.push(letter);
@@ -174,14 +178,14 @@ export class LetterIndex {
     return this.usage.counts().some(([id]) => this.#ageOf(id) !== undefined);
   }
 
-  /** Those after the id `after`, ascending. */
-  *#from({ ids }: LetterFilter, after: string): Iterable<IndexedLetter> {
-    if (ids === undefined) {
-      for (const [id, letter] of this.#letters.entriesFrom(after)) {
-        if (id !== after) yield letter;
-      }
-      return;
+  /** The dead letters after this id, ascending. The index must not change during the iteration. */
+  *after(after: string): Iterable<IndexedLetter> {
+    for (const [id, letter] of this.#letters.entriesFrom(after)) {
+      if (id !== after) yield letter;
     }
+  }
+
+  *#among(ids: readonly string[], after: string): Iterable<IndexedLetter> {
     for (const id of [...new Set(ids)].sort()) {
       const letter = id > after ? this.#letters.get(id) : undefined;
       if (letter) yield letter;

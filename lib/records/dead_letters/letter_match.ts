@@ -9,6 +9,8 @@ import type { KeptLetter } from "./letter.ts";
 export type LetterMatch = (letter: KeptLetter) => Verdict;
 
 const decoder = new TextDecoder();
+/** A text without such a character is in its normal form. */
+const beyondLatin1 = /[\u0100-\uffff]/;
 const jsonEscape = /\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g;
 
 /** An empty `text` or `where` matches all. Throws InvalidArgument if `where` is no condition. */
@@ -30,7 +32,10 @@ function textMatch(text: string): (letter: KeptLetter) => boolean {
 /** A string of JSON can hold JSON again, so each level of escapes is resolved in turn. */
 function contains(text: string, sought: RegExp): boolean {
   for (let level = 0; level <= searchedEscapeLevelsMax; level++) {
-    if (sought.test(text.normalize())) return true;
+    if (sought.test(beyondLatin1.test(text) ? text.normalize() : text)) {
+      return true;
+    }
+    if (!text.includes("\\")) break;
     const plain = text.replace(jsonEscape, (each) => JSON.parse(`"${each}"`));
     if (plain === text) break;
     text = plain;

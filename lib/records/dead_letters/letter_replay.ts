@@ -35,7 +35,7 @@ import { memoryBounds } from "../../base/memory_limit.ts";
 /** The store of the dead letters. */
 export type ReplayedLetters = Pick<
   KvDeadLetters,
-  "get" | "hold" | "lastId" | "release" | "replace" | "settle" | "slices"
+  "hold" | "lastId" | "read" | "release" | "replace" | "settle" | "slices"
 >;
 
 /** The flow that replays them. */
@@ -150,32 +150,25 @@ export class LetterReplay {
   /** Holds and reads dead letters. An unreadable letter gets its result at once. */
   async #read(some: readonly IndexedLetter[]): Promise<Read[]> {
     const { letters } = this.#parts;
-    const read = await Promise.all(some.map(async (held) => {
-      const { id } = held;
-      if (!letters.hold(id)) {
-        const result = refused(id, "another replay or call has it");
-        this.#results.push({ ...result, isInUse: true });
-        return [];
-      }
+    const free = some.filter(({ id }) => {
+      if (letters.hold(id)) return true;
+      const result = refused(id, "another replay or call has it");
+      this.#results.push({ ...result, isInUse: true });
+      return false;
+    });
+    const readings = await letters.read(free)
+      .catch((reason: Error) => free.map(() => reason));
+    return free.flatMap((held, at) => {
+      const { id } = held, letter = readings[at];
       try {
-        const letter = await letters.get(id);
-        if (letter) return [{ held, letter }];
+        if (letter instanceof Error) throw letter;
+        if (letter) return [this.#prepare(held, letter)];
         this.#results.push({ deadLetterId: id, status: ReplayStatus.NotFound });
       } catch (reason) {
         this.#refuse(id, reason);
       }
       letters.release(id);
       return [];
-    }));
-    // Reads end in any order, and `mend` learns from earlier dead letters.
-    return read.flat().flatMap(({ held, letter }) => {
-      try {
-        return [this.#prepare(held, letter)];
-      } catch (reason) {
-        this.#refuse(held.id, reason);
-        letters.release(held.id);
-        return [];
-      }
     });
   }
 

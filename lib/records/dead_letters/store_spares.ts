@@ -74,12 +74,11 @@ export class StoreSpares {
   /** Undefined if the dead letter was deleted meanwhile, or is damaged. */
   async spareOf(letter: IndexedLetter): Promise<Spare | undefined> {
     const { id, body: { generation } } = letter;
-    const read = await this.#parts.reader.read(letter).catch((error) => {
-      if (!(error instanceof StorageError) || error.fault !== "corrupt") {
-        throw error;
-      }
-      log.error("A damaged dead letter gets no spare", { id, error });
-    });
+    const [read] = await this.#parts.reader.read([letter]);
+    if (read instanceof StorageError) {
+      log.error("A damaged dead letter gets no spare", { id, error: read });
+      return undefined;
+    }
     if (!read) return undefined;
     return { id, generation, bytes: encodeWhole(read, joinRecords(read)) };
   }

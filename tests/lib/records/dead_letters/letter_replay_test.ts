@@ -28,7 +28,10 @@ class Growing {
       release: () => {},
       replace: () => Promise.resolve(),
       settle: () => Promise.resolve(),
-      get: (id) => Promise.resolve({ id, errorMessage: "" } as KeptLetter),
+      read: (some) =>
+        Promise.resolve(
+          some.map(({ id }) => ({ id, errorMessage: "" } as KeptLetter)),
+        ),
       slices: () => this.#slices(),
     },
   };
@@ -70,10 +73,11 @@ Deno.test("LetterReplay keeps the order while it waits for room, and sends a sha
       release: () => {},
       replace: () => Promise.resolve(),
       settle: (...some) => Promise.resolve(void deleted.push(...some)),
-      get: (id) => {
-        const record: Uint8Array = Uint8Array.of(records[Number(id)]!);
-        return Promise.resolve({ id, record, lineage: 0 } as KeptLetter);
-      },
+      read: (some) =>
+        Promise.resolve(some.map(({ id }) => {
+          const record: Uint8Array = Uint8Array.of(records[Number(id)]!);
+          return { id, record, lineage: 0 } as KeptLetter;
+        })),
       async *slices() {
         yield ids.map((id) => ({ id, bytes: 1 } as IndexedLetter));
       },
