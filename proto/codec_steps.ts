@@ -100,7 +100,7 @@ export function writeLong(
   } else writeInteger(writer, tag, value, type);
 }
 
-function writeScalar(
+export function writeScalar(
   writer: WireWriter,
   tag: number,
   value: unknown,

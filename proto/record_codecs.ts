@@ -11,6 +11,7 @@ import {
   writeMessage,
   writeMessages,
   writeOptional,
+  writeScalar,
   writeString,
   writeStrings,
 } from "./codec_steps.ts";
@@ -136,6 +137,134 @@ const lookupLookupRequest: MessageCodec = {
     writeString(writer, 10, message.lookupId);
     writeMessage(writer, 18, message.inputRecord, commonRecord);
     writeStrings(writer, 26, message.keyFields);
+    writeUnknown(writer, message[unknownFields]);
+  },
+};
+
+const routerDeadLetter: MessageCodec = {
+  lengthBytes: 1,
+  read(reader, depth, earlier) {
+    const message = earlier ??
+      {
+        deadLetterId: "",
+        pipelineId: "",
+        stageId: "",
+        errorCode: "",
+        errorMessage: "",
+        attempts: 0,
+        nodeId: 0n,
+        lineage: 0,
+        omittedBytes: 0n,
+        sentTo: [],
+        onlySinks: [],
+      };
+    while (reader.pos < reader.end) {
+      const start = reader.pos, tag = reader.tag();
+      switch (tag) {
+        case 10:
+          message.deadLetterId = reader.string();
+          break;
+        case 18:
+          message.record = readNested(
+            commonRecord,
+            reader,
+            depth,
+            message.record,
+          );
+          break;
+        case 26:
+          message.pipelineId = reader.string();
+          break;
+        case 34:
+          message.stageId = reader.string();
+          break;
+        case 42:
+          message.errorCode = reader.string();
+          break;
+        case 50:
+          message.errorMessage = reader.string();
+          break;
+        case 56:
+          message.attempts = reader.uint32();
+          break;
+        case 66:
+          message.firstFailure = readNested(
+            protobufTimestamp,
+            reader,
+            depth,
+            message.firstFailure,
+          );
+          break;
+        case 74:
+          message.lastFailure = readNested(
+            protobufTimestamp,
+            reader,
+            depth,
+            message.lastFailure,
+          );
+          break;
+        case 80:
+          message.nodeId = reader.uint64();
+          break;
+        case 89:
+          message.lineage = reader.double();
+          break;
+        case 96:
+          message.omittedBytes = reader.uint64();
+          break;
+        case 162:
+          message.sourceRecord = readNested(
+            commonRecord,
+            reader,
+            depth,
+            message.sourceRecord,
+          );
+          break;
+        case 170:
+          (message.sentTo as unknown[]).push(reader.string());
+          break;
+        case 176:
+          message.checksum = reader.uint32();
+          break;
+        case 242:
+          (message.onlySinks as unknown[]).push(reader.string());
+          break;
+        case 248:
+          message.omittedSourceBytes = reader.uint64();
+          break;
+        case 256:
+          message.isInUse = reader.bool();
+          break;
+        case 266:
+          message.firstError = reader.string();
+          break;
+        default:
+          readUnknown(reader, tag, start, message);
+      }
+    }
+    return message;
+  },
+  write(writer, message) {
+    requireMessage(message, "DeadLetter");
+    writeString(writer, 10, message.deadLetterId);
+    writeMessage(writer, 18, message.record, commonRecord);
+    writeString(writer, 26, message.pipelineId);
+    writeString(writer, 34, message.stageId);
+    writeString(writer, 42, message.errorCode);
+    writeString(writer, 50, message.errorMessage);
+    writeInteger(writer, 56, message.attempts, "uint32");
+    writeMessage(writer, 66, message.firstFailure, protobufTimestamp);
+    writeMessage(writer, 74, message.lastFailure, protobufTimestamp);
+    writeLong(writer, 80, message.nodeId, "uint64");
+    writeScalar(writer, 89, message.lineage, "double");
+    writeLong(writer, 96, message.omittedBytes, "uint64");
+    writeMessage(writer, 162, message.sourceRecord, commonRecord);
+    writeStrings(writer, 170, message.sentTo);
+    writeOptional(writer, 176, message.checksum, "uint32");
+    writeStrings(writer, 242, message.onlySinks);
+    writeOptional(writer, 248, message.omittedSourceBytes, "uint64");
+    writeOptional(writer, 256, message.isInUse, "bool");
+    writeOptional(writer, 266, message.firstError, "string");
     writeUnknown(writer, message[unknownFields]);
   },
 };
@@ -989,6 +1118,33 @@ const lookupBatchStats: MessageCodec = {
     writeInteger(writer, 16, message.notFound, "uint32");
     writeInteger(writer, 24, message.errors, "uint32");
     writeLong(writer, 32, message.avgLatencyUs, "uint64");
+    writeUnknown(writer, message[unknownFields]);
+  },
+};
+
+const protobufTimestamp: MessageCodec = {
+  lengthBytes: 1,
+  read(reader, _depth, earlier) {
+    const message = earlier ?? { seconds: 0n, nanos: 0 };
+    while (reader.pos < reader.end) {
+      const start = reader.pos, tag = reader.tag();
+      switch (tag) {
+        case 8:
+          message.seconds = reader.int64();
+          break;
+        case 16:
+          message.nanos = reader.int32();
+          break;
+        default:
+          readUnknown(reader, tag, start, message);
+      }
+    }
+    return message;
+  },
+  write(writer, message) {
+    requireMessage(message, "Timestamp");
+    writeLong(writer, 8, message.seconds, "int64");
+    writeInteger(writer, 16, message.nanos, "int32");
     writeUnknown(writer, message[unknownFields]);
   },
 };
@@ -1943,33 +2099,6 @@ const commonRecordId: MessageCodec = {
   },
 };
 
-const protobufTimestamp: MessageCodec = {
-  lengthBytes: 1,
-  read(reader, _depth, earlier) {
-    const message = earlier ?? { seconds: 0n, nanos: 0 };
-    while (reader.pos < reader.end) {
-      const start = reader.pos, tag = reader.tag();
-      switch (tag) {
-        case 8:
-          message.seconds = reader.int64();
-          break;
-        case 16:
-          message.nanos = reader.int32();
-          break;
-        default:
-          readUnknown(reader, tag, start, message);
-      }
-    }
-    return message;
-  },
-  write(writer, message) {
-    requireMessage(message, "Timestamp");
-    writeLong(writer, 8, message.seconds, "int64");
-    writeInteger(writer, 16, message.nanos, "int32");
-    writeUnknown(writer, message[unknownFields]);
-  },
-};
-
 const commonWatermark: MessageCodec = {
   lengthBytes: 1,
   read(reader, depth, earlier) {
@@ -2055,6 +2184,7 @@ export const recordCodecs: ReadonlyMap<string, MessageCodec> = new Map([
   ["conveyor.lookup.BatchLookupRequest", lookupBatchLookupRequest],
   ["conveyor.lookup.BatchLookupResponse", lookupBatchLookupResponse],
   ["conveyor.lookup.LookupRequest", lookupLookupRequest],
+  ["conveyor.router.DeadLetter", routerDeadLetter],
   ["conveyor.sidecar.PushRecordsRequest", sidecarPushRecordsRequest],
   ["conveyor.sidecar.PushRecordsResponse", sidecarPushRecordsResponse],
   ["conveyor.sink.WriteBatchRequest", sinkWriteBatchRequest],
@@ -2072,6 +2202,7 @@ export const recordCodecs: ReadonlyMap<string, MessageCodec> = new Map([
   ["conveyor.common.Record", commonRecord],
   ["conveyor.lookup.LookupResponse", lookupLookupResponse],
   ["conveyor.lookup.BatchStats", lookupBatchStats],
+  ["google.protobuf.Timestamp", protobufTimestamp],
   ["conveyor.sidecar.PushInit", sidecarPushInit],
   ["conveyor.common.RecordBatch", commonRecordBatch],
   ["conveyor.sidecar.PushHeartbeat", sidecarPushHeartbeat],
@@ -2100,7 +2231,6 @@ export const recordCodecs: ReadonlyMap<string, MessageCodec> = new Map([
   ["conveyor.transform.StreamReady", transformStreamReady],
   ["conveyor.transform.StreamCompleted", transformStreamCompleted],
   ["conveyor.common.RecordId", commonRecordId],
-  ["google.protobuf.Timestamp", protobufTimestamp],
   ["conveyor.common.Watermark", commonWatermark],
   ["conveyor.sidecar.RecordAck", sidecarRecordAck],
 ]);

@@ -20,6 +20,7 @@ const contract = parseContract();
 const scalars: Readonly<Record<string, readonly unknown[]>> = {
   bool: [false, true],
   bytes: [0, 1, 100, 127, 128].map((size) => new Uint8Array(size).fill(size)),
+  double: [0, 1, 0.5, -1, 2 ** 53],
   int32: [0, 1, 3, 128, -1, 2 ** 31 - 1, -(2 ** 31)],
   int64: [0n, 1n, -1n, 2n ** 32n, 2n ** 63n - 1n, -(2n ** 63n)],
   string: [
