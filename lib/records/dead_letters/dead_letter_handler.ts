@@ -291,8 +291,10 @@ function expiryOf(time: Timestamp): number {
   return Math.min(Math.max(0, timeOf(time)), latestMs);
 }
 
-/** A filter whose patterns a higher layer has resolved, because that layer knows renamed pipelines. */
-export type ResolvedFilter = DeadLetterFilter & Pick<LetterFilter, "isInReach">;
+/** A filter with fields from a higher layer, which knows renamed pipelines. These fields do not reach another router. */
+export type ResolvedFilter =
+  & DeadLetterFilter
+  & Pick<LetterFilter, "isInReach" | "skipsKeyless">;
 
 /** Limits the number of ids in a filter. */
 function filterOf(filter: ResolvedFilter | undefined): LetterFilter {
@@ -312,6 +314,7 @@ function filterOf(filter: ResolvedFilter | undefined): LetterFilter {
     ...filter.failedBefore && { failedBeforeMs: timeOf(filter.failedBefore) },
     ...ids.length > 0 && { ids },
     ...filter.isInReach && { isInReach: filter.isInReach },
+    ...filter.skipsKeyless && { skipsKeyless: true },
   };
 }
 

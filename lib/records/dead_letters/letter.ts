@@ -51,6 +51,8 @@ export interface LetterFilter {
   readonly ids?: readonly string[];
   /** False for the pipelines that the caller may not see. */
   readonly isInReach?: (pipelineId: string) => boolean;
+  /** Leaves out the dead letters whose record is known to have no key. */
+  readonly skipsKeyless?: boolean;
 }
 
 /** Number of dead letters of one pipeline, stage and kind of failure. */

@@ -18,8 +18,15 @@ export interface LetterKind {
   readonly errorCode: string;
 }
 
+/** What the index knows about a record. Both fields are undefined until the record was read. */
+export interface RecordFacts {
+  /** Hash of the record's number, for searches. */
+  readonly numberHash: number | undefined;
+  readonly hasKey: boolean | undefined;
+}
+
 /** A dead letter without its contents. */
-export interface IndexedLetter {
+export interface IndexedLetter extends RecordFacts {
   readonly id: string;
   readonly kind: LetterKind;
   readonly reason: string;
@@ -29,8 +36,6 @@ export interface IndexedLetter {
   readonly body: LetterBody;
   /** Its bytes in the store. */
   readonly bytes: number;
-  /** Hash of its record's number, for searches. Undefined until the record was read. */
-  numberHash: number | undefined;
 }
 
 /** One slice of a query. */
@@ -86,7 +91,7 @@ export class LetterIndex {
   }
 
   /** Adds a dead letter, or replaces the one with its id. */
-  add(head: LetterHead, body: LetterBody, numberHash?: number): void {
+  add(head: LetterHead, body: LetterBody, facts?: RecordFacts): void {
     const { id, lastFailureMs, expiresAtMs } = head;
     const kind = this.#kindOf(head);
     kind.letters++;
@@ -100,7 +105,8 @@ export class LetterIndex {
       expiresAtMs,
       body,
       bytes,
-      numberHash,
+      numberHash: facts?.numberHash,
+      hasKey: facts?.hasKey,
     };
     this.#letters.set(id, letter);
     this.usage.add(kind.pipelineId, bytes);
@@ -222,12 +228,13 @@ export class LetterIndex {
 
 function selects(
   filter: LetterFilter,
-  { kind, lastFailureMs }: IndexedLetter,
+  { kind, lastFailureMs, hasKey }: IndexedLetter,
 ): boolean {
   const { pipelineId, stageId, errorCode, failedFromMs, failedBeforeMs } =
     filter;
   return (pipelineId === undefined || pipelineId === kind.pipelineId) &&
     (filter.isInReach?.(kind.pipelineId) ?? true) &&
+    !(filter.skipsKeyless && hasKey === false) &&
     (stageId === undefined || stageId === kind.stageId) &&
     (errorCode === undefined || errorCode === kind.errorCode) &&
     (failedFromMs === undefined || lastFailureMs >= failedFromMs) &&

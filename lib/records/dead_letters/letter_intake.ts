@@ -17,7 +17,7 @@ import {
   type LetterRoomBounds,
   type Refusal,
 } from "./letter_room.ts";
-import { numberHashOf } from "./letter_search.ts";
+import { recordFactsOf } from "./letter_search.ts";
 import { joinRecords } from "./letter_source.ts";
 import type { LetterWriter } from "./letter_writer.ts";
 
@@ -91,7 +91,7 @@ export class LetterIntake {
       if (refusal && (count === 0 || !bounds)) throw refusal;
       await writer.write(writesOf(drafts));
       for (const { head, body, record, place } of drafts) {
-        index.add(head, body, numberHashOf(record));
+        index.add(head, body, recordFactsOf(record));
         place.kept = true;
         if (!isRescue) this.onKept?.(head, body, record);
       }

@@ -2,13 +2,13 @@
  * Finds the dead letters of one record. The index has a hash of each record's number, so only a few dead letters are
  * read. A large record is not read when the store opens, and gets its hash in the first search.
  */
-import type { RecordIds } from "../../../proto/record_ids.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { WireError } from "../../../proto/wire.ts";
 import { idTestOf, type RecordName } from "../flow/tracing/sighting.ts";
 import { recordPlacesMax } from "../limits.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { LetterHead } from "./letter.ts";
+import type { RecordFacts } from "./letter_index.ts";
 
 const view = new RecordView();
 
@@ -39,8 +39,8 @@ export async function lettersOf(
         firstError: _firstError,
         ...head
       } = letter;
-      indexed.numberHash = numberHashOf(record);
-      const ids = idsOf(record);
+      Object.assign(indexed, recordFactsOf(record));
+      const ids = viewOf(record)?.ids;
       if (ids && isIt(ids, 0)) found.push(head);
       if (found.length === recordPlacesMax) return found;
     }
@@ -48,10 +48,13 @@ export async function lettersOf(
   return found;
 }
 
-/** The hash for a serialized record. Undefined if the record is empty or malformed. */
-export function numberHashOf(record: Uint8Array): number | undefined {
-  const ids = idsOf(record);
-  return ids && hashOf(ids.partitions[0]!, ids.sequenceLows[0]!);
+/** Undefined if the serialized record is empty or malformed. */
+export function recordFactsOf(record: Uint8Array): RecordFacts | undefined {
+  const view = viewOf(record);
+  return view && {
+    numberHash: hashOf(view.ids.partitions[0]!, view.ids.sequenceLows[0]!),
+    hasKey: view.key(0).length > 0,
+  };
 }
 
 function hashOf(partition: number, sequenceLow: number): number {
@@ -59,9 +62,9 @@ function hashOf(partition: number, sequenceLow: number): number {
 }
 
 /** Valid until the next call. */
-function idsOf(record: Uint8Array): RecordIds | undefined {
+function viewOf(record: Uint8Array): RecordView | undefined {
   try {
-    return record.length > 0 ? view.reset(record).addRecord().ids : undefined;
+    return record.length > 0 ? view.reset(record).addRecord() : undefined;
   } catch (error) {
     if (error instanceof WireError) return undefined;
     throw error;

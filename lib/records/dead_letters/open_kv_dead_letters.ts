@@ -51,7 +51,7 @@ import { LetterWriter } from "./letter_writer.ts";
 import { bytesOf, RecordError } from "../../metadata/store/record.ts";
 import type { StorageError } from "../../metadata/store/storage_error.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
-import { numberHashOf } from "./letter_search.ts";
+import { recordFactsOf } from "./letter_search.ts";
 
 export interface OpenKvDeadLettersOptions {
   /** The data directory, which is created if needed. */
@@ -194,7 +194,7 @@ async function recover(
       at = `dead letter ${String(id)}`;
       if (!owner) throw new RecordError("has no owner");
       const { head, body, inline } = decodeHead(bytesOf(value), String(id));
-      index.add(head, body, numberHashOf(inline));
+      index.add(head, body, recordFactsOf(inline));
       lastId = head.id;
       generation = Math.max(generation, body.generation);
     }

@@ -27,6 +27,7 @@ import {
   unconfirmedReplay,
 } from "../../plan/replay_harms.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
+import type { ResolvedFilter } from "../../records/dead_letters/dead_letter_handler.ts";
 import type { Effect } from "../../records/pipeline/types.ts";
 import { audit, authorOf } from "../handlers/audit.ts";
 import { storedPlace } from "../handlers/shown_calls.ts";
@@ -40,7 +41,7 @@ export interface LetterHolders {
     signal: AbortSignal,
   ): AsyncIterable<FoundDeadLetters>;
   list(
-    filter: DeadLetterFilter,
+    filter: ResolvedFilter,
     signal: AbortSignal,
   ): AsyncIterable<DeadLetter>;
   replay(
@@ -159,7 +160,8 @@ export class ReplayJobs {
       if (harm === undefined) continue;
       if (!harm.needsKey) throw unconfirmedReplay(harm);
       for (const some of byIds(filter, groups)) {
-        for await (const letter of this.#parts.holders.list(some, signal)) {
+        const keyed = { ...some, skipsKeyless: !fromSource };
+        for await (const letter of this.#parts.holders.list(keyed, signal)) {
           if (mayHaveKey(letter, fromSource)) throw unconfirmedReplay(harm);
         }
       }
