@@ -6,6 +6,7 @@
  *   2 s    the callers have left         a new server opens the port
  *   5 min                                the failed server cuts the connections that it still has
  */
+import type { RuntimeServer } from "./bounded_http.ts";
 import { messageOf } from "./errors.ts";
 import { failedServerMs, portLookMs } from "./limits.ts";
 import type { Log } from "./log.ts";
@@ -23,7 +24,7 @@ export interface ServerRun {
 }
 
 interface Started {
-  readonly server: Deno.HttpServer<Deno.NetAddr>;
+  readonly server: RuntimeServer;
   readonly run: ServerRun;
   readonly cut: () => void;
 }

@@ -9,6 +9,8 @@ import {
   tcpListenForm,
 } from "../base/address_forms.ts";
 import { bindError } from "../base/bind_error.ts";
+import { type RuntimeServer, serveHttp } from "../base/bounded_http.ts";
+import type { HttpBounds } from "../base/http_crowd.ts";
 import { LastingServer, type ServerRun } from "../base/lasting_server.ts";
 import { log } from "../base/log.ts";
 import { portOutage } from "../base/port_outages.ts";
@@ -45,6 +47,13 @@ export interface HttpPortOptions {
   readonly sockets?: readonly string[] | undefined;
   /** @default plain HTTP */
   readonly tls?: HttpTls | undefined;
+  /** @default any number of clients */
+  readonly bounds?: HttpBounds | undefined;
+}
+
+/** True if orchestrators or monitors call the path. They must get in while the port is full. */
+export function isProbePath(path: string): boolean {
+  return ["/healthz", "/readyz", "/metrics"].includes(path);
 }
 
 /** A running HTTP server. */
@@ -66,7 +75,8 @@ export class HttpServer implements AsyncDisposable {
   static async listen(
     address: string,
     content: HttpContent,
-    { option = "address", sockets = [address], tls }: HttpPortOptions = {},
+    { option = "address", sockets = [address], tls, bounds }: HttpPortOptions =
+      {},
   ): Promise<HttpServer> {
     formOption(option, address, tcpListenForm);
     const server = new HttpServer(address, tls);
@@ -74,7 +84,7 @@ export class HttpServer implements AsyncDisposable {
     try {
       for (const socket of sockets) {
         const serve = (run: ServerRun) =>
-          serveAt(socket, run, content, server.#tls);
+          serveAt(socket, run, content, { tls: server.#tls, bounds });
         server.#servers.push(
           new LastingServer({ address, log, signal, serve }),
         );
@@ -117,15 +127,15 @@ function serveAt(
   socket: string,
   { signal, lastPort }: ServerRun,
   content: HttpContent,
-  tls: HttpTls | undefined,
-): Deno.HttpServer<Deno.NetAddr> {
-  return Deno.serve(
+  { tls, bounds }: HttpPortOptions,
+): RuntimeServer {
+  return serveHttp(
     {
       hostname: bareHost(hostIn(socket)),
       port: lastPort ?? Number(socket.split(":").at(-1)),
-      ...tls && { cert: tls.cert, key: tls.key },
+      tls: tls && { cert: tls.cert, key: tls.key },
       signal,
-      onListen: () => {},
+      bounds,
     },
     async (request) =>
       await content.pages?.(request) ?? answer(request, content),

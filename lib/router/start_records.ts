@@ -151,6 +151,7 @@ export async function startRecords(
     rates: options.local ? undefined : rates,
     offsets: {
       committed: (...partition) => state.position(...partition),
+      heldPartitions: () => state.partitionHolds.size,
       commit: (positions) => pulls.commit(positions),
     },
     targetKeyOf: (pipelineId, stage) => targetKeyOf(state, pipelineId, stage),

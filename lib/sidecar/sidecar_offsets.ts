@@ -25,6 +25,8 @@ export class SidecarOffsets implements OffsetPort {
   readonly #reset: (sourceId: string) => void;
   /** By source: the offsets of the last load. The source that was loaded last comes last. */
   readonly #bySource: Map<string, Map<number, PartitionPosition>> = new Map();
+  /** The partitions whose last commit from here had a hold. */
+  readonly #held: Set<string> = new Set();
   /** True while `lookForResets` runs. */
   #isLooking = false;
 
@@ -100,6 +102,11 @@ export class SidecarOffsets implements OffsetPort {
     return this.#bySource.get(sourceId)?.get(partition);
   }
 
+  /** A sidecar cannot see all holds of the cluster, so it bounds its own. */
+  heldPartitions(): number {
+    return this.#held.size;
+  }
+
   /** Refused records no longer hold the offset back, for one partition or for all. */
   skipRefused(sourceId: string, partition: number | undefined): void {
     const known = this.#bySource.get(sourceId);
@@ -123,6 +130,8 @@ export class SidecarOffsets implements OffsetPort {
     { sourceId, partition, offset, hold, epoch }: PartitionCommit,
   ): Promise<void> {
     const position = { offset, hold, epoch };
+    if (hold) this.#held.add(`${partition} ${sourceId}`);
+    else this.#held.delete(`${partition} ${sourceId}`);
     const isCommitted = await this.#checkpoints.commitPosition(
       sourceId,
       partition,

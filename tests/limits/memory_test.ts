@@ -3,7 +3,9 @@
  * Method: the router is told of the limit, clients go to each bound and beyond, and the kernel reports the peak.
  */
 import { Buffer } from "node:buffer";
+import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
+import { connect as dialTcp } from "node:net";
 import { gzipSync } from "node:zlib";
 import {
   assert,
@@ -21,6 +23,7 @@ import { until } from "../fixtures/time/until.ts";
 
 const mib = 2 ** 20;
 const limitMib = 256;
+const httpPort = freePort();
 const page = Deno.readTextFileSync("docs/reference/limits.md").replace(
   / +/g,
   " ",
@@ -41,6 +44,7 @@ async function withinLimit(
 ): Promise<void> {
   await using router = await HostedRouter.start({
     env: { CONVEYOR_MEMORY_LIMIT_BYTES: `${limitMib * mib}` },
+    http: `127.0.0.1:${httpPort}`,
   });
   await router.apply(chainOf("shop", [{ source: "shop" }, on("log", {})]));
   await using shop = await SourceClient.connect(router.url, "shop");
@@ -60,7 +64,13 @@ async function withinLimit(
   assert(peakMib < limitMib, `${peakMib} MiB`);
 }
 
-/** Resolves with "open" at the first message, or with the status. Without `body`, the stream stays open. */
+function frameOf(packed: Uint8Array): Buffer {
+  const frame = Buffer.concat([Uint8Array.of(1, 0, 0, 0, 0), packed]);
+  frame.writeUInt32BE(packed.length, 1);
+  return frame;
+}
+
+/** Resolves with the status. Without `body`, the stream stays open, and the result is "open" at the first message. */
 function call(
   session: ClientHttp2Session,
   method: string,
@@ -79,7 +89,7 @@ function call(
       if (status) resolve(`${status} ${decodeURI(`${message}`)}`);
     };
     stream.on("response", note).on("trailers", note).on("error", reject)
-      .on("data", () => resolve("open"));
+      .on("data", () => body || resolve("open"));
   });
 }
 
@@ -140,8 +150,7 @@ Deno.test("compressed calls before a dead sink count with their full size", () =
     const packed = gzipSync(
       pushService.methods.push.request.encode({ sourceId: "logs", events }),
     );
-    const frame = Buffer.concat([Uint8Array.of(1, 0, 0, 0, 0), packed]);
-    frame.writeUInt32BE(packed.length, 1);
+    const frame = frameOf(packed);
     const session = dial();
     const answers: string[] = [];
     for (const _ of range(150)) {
@@ -166,3 +175,75 @@ Deno.test("the largest record arrives, and a larger one is rejected", () =>
     assertEquals(await push(bytes - 200), "accepted");
     assertEquals(Deno.statSync(path).size, bytes - 197);
   }));
+
+Deno.test("names without a pipeline leave only so many holds in the cluster", () =>
+  withinLimit(async (_, dial) => {
+    const bound = stated("partitions, names of sources");
+    const session = dial();
+    const push = (from: number, count: number) => {
+      const records = range(count).map((n) => ({
+        id: { sourceId: `stray-${from + n}`, sequenceNumber: 1n },
+      }));
+      const message = pushService.methods.pushRecords.request
+        .encode({ batch: { batchId: "b", records } });
+      return call(session, "PushRecords", frameOf(gzipSync(message)));
+    };
+    for (let from = 0; from < bound; from += 2_048) {
+      assertEquals(await push(from, 2_048), "0 OK");
+    }
+    assertMatch(await push(bound, 1), RegExp(`^14 .* ${bound} partitions`));
+  }));
+
+/** Opens a connection, and sends the text. `text` has what has come back. */
+async function rawClient(stack: DisposableStack, port: number, sent: string) {
+  const client = { text: "", isClosed: false };
+  const socket = stack.adopt(dialTcp(port, "127.0.0.1"), (it) => it.destroy());
+  socket.on("data", (bytes) => client.text += bytes).on("error", () => {})
+    .on("close", () => client.isClosed = true);
+  await new Promise((resolve) => socket.on("connect", resolve).write(sent));
+  return client;
+}
+
+for (const kind of ["the router", "http", "otlp"]) {
+  Deno.test(`the HTTP port of ${kind} closes the connections that are idle longest`, () =>
+    withinLimit(async (router) => {
+      const bound = stated("open requests of an HTTP port");
+      const port = await httpPortOf(router, kind);
+      using stack = new DisposableStack();
+      const clients: { isClosed: boolean }[] = [];
+      for (const _ of range(bound + 300)) {
+        clients.push(await rawClient(stack, port, "GET / HTTP/1.1\r\n"));
+      }
+      const request = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n";
+      const late = await rawClient(stack, port, request);
+      await until(() => late.text !== "" && clients[300]!.isClosed);
+      assertMatch(late.text, /^HTTP\/1.1 [24]0/);
+      assertEquals(clients.findIndex((it) => !it.isClosed), 301);
+    }));
+}
+
+Deno.test("a client that resets its connection before the accept leaves the HTTP port open", () =>
+  withinLimit(async (router) => {
+    using stack = new DisposableStack();
+    router.process.signal("SIGSTOP");
+    const socket = dialTcp(httpPort, "127.0.0.1");
+    await once(socket, "connect");
+    await once(socket.resetAndDestroy(), "close");
+    const request = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    const next = await rawClient(stack, httpPort, request);
+    router.process.signal("SIGCONT");
+    await until(() => next.text !== "" || next.isClosed);
+    assertMatch(next.text, /^HTTP\/1.1 200/);
+  }));
+
+async function httpPortOf(router: HostedRouter, kind: string): Promise<number> {
+  if (kind === "the router") return httpPort;
+  const port = freePort();
+  const protocol = kind === "otlp" ? { protocol: "http" } : {};
+  const source = on(kind, { listen: `127.0.0.1:${port}`, ...protocol });
+  await router.apply(chainOf("hooks", [source, on("log", {})]));
+  await until(() =>
+    Deno.connect({ port }).then((it) => (it.close(), true), () => false)
+  );
+  return port;
+}

@@ -39,8 +39,8 @@ export const addressMutants: readonly Mutant[] = [{
   job: "update/steps/closed",
   edits: [{
     file: "lib/net/access/guard.ts",
-    from: '"httpAddr", sockets, tls }',
-    to: '"httpAddr", sockets }',
+    from: '"httpAddr", sockets, tls,',
+    to: '"httpAddr", sockets,',
   }],
 }, {
   name: "addresses: a stranger gets the dashboard's page",

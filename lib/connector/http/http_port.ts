@@ -12,6 +12,8 @@ import { systemClock } from "../../base/clock.ts";
 import { requireKeyPair } from "../../net/runtime/pem.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
+import { serveHttp } from "../../base/bounded_http.ts";
+import { httpBounds } from "../../net/rpc/port_bounds.ts";
 import { withIpv6 } from "../../base/dual_stack.ts";
 import { LastingServer, type ServerRun } from "../../base/lasting_server.ts";
 import type { Log } from "../../base/log.ts";
@@ -77,14 +79,15 @@ export class HttpPort {
     const { hostname, port } = new URL(`tcp://${withIpv6(this.#listen)}`);
     const address = { hostname: bareHost(hostname), port: Number(port) };
     const isRelayed = this.#tls !== undefined && mayRelay();
+    const bounds = httpBounds(this.#log, this.#tls !== undefined);
     const serve = (tls: Tls): PortServer => {
       const cut = new AbortController();
       const serveOnce = (run: ServerRun) =>
-        Deno.serve({
+        serveHttp({
           ...isRelayed ? relayedAddress : address,
-          ...tls,
+          tls,
           signal: run.signal,
-          onListen: () => {},
+          bounds,
         }, async (request) => {
           this.#requests++;
           this.#openRequests++;

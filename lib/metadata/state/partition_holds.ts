@@ -34,6 +34,8 @@ export interface PartitionHold {
 
 /** Read access to holds and epochs. */
 export interface PartitionHoldsView {
+  /** Number of partitions with a hold or an epoch. */
+  readonly size: number;
   /** Undefined if the partition was never reset and has no hold. */
   get(sourceId: string, partition: number): PartitionHold | undefined;
   /** The partitions of a source that have a hold or an epoch, in order. */
@@ -64,7 +66,6 @@ export class PartitionHolds implements Aggregate, PartitionHoldsView {
   #epoch = 0;
   #size = 0;
 
-  /** Number of partitions with a hold or an epoch. */
   get size(): number {
     return this.#size;
   }

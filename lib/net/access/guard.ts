@@ -5,8 +5,13 @@
 import { isLocalAddress } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { notAccepted } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
 import { requiredObject } from "../../base/options.ts";
-import { type HttpContent, HttpServer } from "../../monitor/http_server.ts";
+import {
+  type HttpContent,
+  HttpServer,
+  isProbePath,
+} from "../../monitor/http_server.ts";
 import { type Metric, single } from "../../monitor/sample.ts";
 import {
   clientTlsNames,
@@ -15,6 +20,7 @@ import {
 } from "../channel_options.ts";
 import { expiryReminderMs } from "../limits.ts";
 import { type Dial, dialOf } from "../rpc/dial.ts";
+import { httpBounds } from "../rpc/port_bounds.ts";
 import type { RpcServer } from "../rpc/server.ts";
 import {
   requireServerTls,
@@ -126,10 +132,11 @@ export class Guard {
     sockets?: readonly string[],
   ): Promise<HttpServer> {
     const tls = isLocalAddress(address) ? undefined : this.#grpc.tls;
+    const bounds = httpBounds(log, tls !== undefined, isProbePath);
     const server = await HttpServer.listen(
       address,
       { ...content, access: this.access },
-      { option: "httpAddr", sockets, tls },
+      { option: "httpAddr", sockets, tls, bounds },
     );
     this.#servers.push(server);
     return server;

@@ -305,6 +305,8 @@ export interface OffsetPort {
     sourceId: string,
     partition: number,
   ): PartitionPosition | undefined;
+  /** Number of partitions that are known to have a committed hold or epoch. @default none */
+  heldPartitions?(): number;
   /** Commits positions. A lower offset or an older epoch changes nothing. */
   commit(positions: readonly PartitionCommit[]): PromiseLike<void>;
 }

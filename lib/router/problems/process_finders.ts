@@ -96,7 +96,7 @@ function refusalFinder({ clock, flow, guard }: ProcessParts): Finder {
 function* refusedClients({ clock }: ProcessParts): Iterable<Finding> {
   const refusal = latestPortRefusal();
   if (!refusal || clock.monotonicMs() - refusal.atMs > eventLastsMs) return;
-  const text = "The gRPC port has refused clients";
+  const text = "A port has refused clients";
   yield { kind: "clients_refused", text, detail: refusal.reason };
 }
 

@@ -176,3 +176,13 @@ Deno.test("SidecarOffsets.commit() commits all offsets, a limited number at a ti
   assert(cluster.committed.includes(`a/${count - 1} ${count - 1}`));
   assertEquals(cluster.atOnceMost, sidecarCommitsAtOnce);
 });
+
+Deno.test("SidecarOffsets counts the partitions for which it has stored a hold, until the hold ends", async () => {
+  const offsets = new SidecarOffsets(new Cluster(), () => {}, () => {});
+  const commit = (sourceId: string, hold?: { first: bigint; last: bigint }) =>
+    offsets.commit([{ sourceId, partition: 0, ...positionOf(1n), hold }]);
+  for (const name of "aab") await commit(name, { first: 2n, last: 2n });
+  assertEquals(offsets.heldPartitions(), 2);
+  await commit("a");
+  assertEquals(offsets.heldPartitions(), 1);
+});

@@ -255,6 +255,7 @@ export class SourceSession implements BatchSender {
 
   #add(view: RecordView, badTexts: BadTexts, size: number): void {
     const { context, sources, pipelineId } = this.#host;
+    this.#batches.requireHolds(view);
     this.#batches.requireRoom(view, size);
     const { count, ids } = view;
     const [sourceId] = ids.sourceIds;

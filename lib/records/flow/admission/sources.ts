@@ -179,6 +179,30 @@ export class Sources {
     return names.size > this.#context.options.partitionsTrackedMax;
   }
 
+  /**
+   * The id of a source in the batch that no pipeline takes, if the cluster has no room to store a further hold for it.
+   * Such a hold can stay for ever, because the source may never get a pipeline.
+   */
+  strayWithoutRoom(
+    ids: RecordIds,
+    pipelineId: string,
+    freshPartition: number | undefined,
+  ): string | undefined {
+    const { options, ports: { offsets } } = this.#context;
+    const held = offsets.heldPartitions?.() ?? 0;
+    if (held < options.partitionsTrackedMax) return undefined;
+    for (const place of partitionStarts(ids)) {
+      const sourceId = ids.sourceIds[place]!,
+        partition = ids.partitions[place]!;
+      if (sourceId === "" || partition === freshPartition) continue;
+      const name = progressName(sourceId, pipelineId);
+      const source = this.find(name) ?? new Source(sourceId, pipelineId, name);
+      if (this.#pipelines.entriesFor(source).length > 0) continue;
+      if (!offsets.committed(name, partition)?.hold) return sourceId;
+    }
+    return undefined;
+  }
+
   /** True if the committed positions include the refused records of a batch. */
   areHeld(ids: RecordIds, pipelineId: string): boolean {
     const windows = this.windowsFor(ids, pipelineId) ?? [];

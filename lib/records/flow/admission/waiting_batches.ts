@@ -13,7 +13,7 @@ import type { SourceAccount } from "../acks/budget.ts";
 import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { asMalformed } from "../../../net/rpc/malformed.ts";
 
 /** The field of the id in a RecordBatch. */
@@ -77,6 +77,31 @@ export class WaitingBatches {
     crowding.turnedAway(source, bytes);
     releaseBatch(view);
     throw tooManyWait();
+  }
+
+  /**
+   * Throws Unavailable if a rejection of pushed records needs a hold for which there is no room. A rejection without
+   * its hold would let the offset pass the record later. A batch without an answer is sent again.
+   */
+  requireHolds(view: RecordView): void {
+    if (this.#isPulled) return;
+    const { context, sources, pipelineId } = this.#host;
+    const { producerId, traits } = this.#session;
+    const stray = sources.strayWithoutRoom(
+      view.ids,
+      pipelineId,
+      // A partition counts as fresh only if its producer has an id.
+      producerId === "" ? undefined : traits.freshPartition,
+    );
+    if (stray === undefined) return;
+    context.counters.untaken.add(stray, view.count);
+    context.releaseBatch(view);
+    throw new ConveyorError(
+      Code.Unavailable,
+      `Cannot take records of ${
+        quote(stray)
+      }: no enabled pipeline takes this source, and the cluster remembers rejections for ${context.options.partitionsTrackedMax} partitions already. Apply or enable its pipeline`,
+    );
   }
 
   /** Reads a serialized batch, as `readBatch` does. */

@@ -1,5 +1,6 @@
 /** The flow with more partitions than it has room for. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import {
   freshPartitionKeptMs,
   freshPartitionMin,
@@ -266,4 +267,44 @@ Deno.test("Sources keeps a reserve that neither one source nor names without a p
   for (let n = 0; n < 30_000; n++) sources.get(`stray-${n}`, "");
   assertEquals([...sources.all()].length, 12_288);
   assert(sources.get("payments", ""));
+});
+
+Deno.test("Flow stores holds for only so many sources without a pipeline, and leaves further records unanswered", () => {
+  const world = new FlowWorld({ partitionsTrackedMax: 3 });
+  world.serve("archive", writesAll);
+  const outcomeOf = (
+    sourceId: string,
+    sequence: number,
+    partition = 0,
+    producerId = "",
+  ) => {
+    const source = world.source();
+    source.session.producerId = producerId;
+    source.session.traits = { freshPartition: freshPartitionMin };
+    source.push([order(sequence, { sourceId, partition })]);
+    world.time.pass(2_000);
+    source.session.close();
+    return source.outcomes().join();
+  };
+  for (const name of "abc") assertEquals(outcomeOf(name, 1), "Rejected");
+  for (
+    const [name, partition] of [["orders", 0], ["a", 1], [
+      "d",
+      freshPartitionMin,
+    ]] as const
+  ) {
+    const { code } = assertThrows(
+      () => outcomeOf(name, 1, partition),
+      ConveyorError,
+      "remembers rejections for 3 partitions",
+    );
+    assertEquals(code, Code.Unavailable);
+  }
+  assertEquals(outcomeOf("a", 2), "Rejected");
+  assertEquals(outcomeOf("d", 1, freshPartitionMin, "ann"), "Rejected");
+  world.flow.setPipeline(straight());
+  assertEquals(outcomeOf("orders", 1), "Accepted");
+  assertEquals([...world.holds.keys()], ["a/0", "b/0", "c/0"]);
+  assertEquals(world.committed.get("orders/0"), 1n);
+  world.flow.close();
 });
