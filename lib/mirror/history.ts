@@ -31,6 +31,7 @@ export class History {
   readonly #stage: StageContext;
   readonly #closing = new AbortController();
   #written: Written = { origin: "", position: "", since: "" };
+  #markCount = 0;
   /** The text that the cluster is known to have, and the text of the last save that has begun. */
   #saved = "";
   #sent = "";
@@ -59,6 +60,7 @@ export class History {
         this.#saved = text;
       }
     }
+    this.#markCount = Object.keys(this.#written.marks ?? {}).length;
     return this.#written.position;
   }
 
@@ -75,8 +77,10 @@ export class History {
   mark(table: TableName, mark: string | undefined): void {
     const marks = this.#written.marks ??= {}, id = idOf(table);
     if (marks[id] === mark) return;
+    if (id in marks) this.#markCount--;
     if (mark === undefined) delete marks[id];
     else if (id in marks || this.#markCount < mirrorMarksMax) marks[id] = mark;
+    if (id in marks) this.#markCount++;
     this.#saving ??= this.#keepSaving();
   }
 
@@ -127,10 +131,6 @@ export class History {
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#saving;
-  }
-
-  get #markCount(): number {
-    return Object.keys(this.#written.marks ?? {}).length;
   }
 
   #raise(field: "position" | "since", value: string): boolean {

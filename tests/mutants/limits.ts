@@ -7,6 +7,7 @@ const faults: readonly (readonly [
   file: string,
   from: string,
   to: string,
+  filter?: string,
 ])[] = [
   [
     "each level of a record doubles the time of Parquet",
@@ -14,6 +15,7 @@ const faults: readonly (readonly [
     "lib/formats/parquet/row_sample.ts",
     '{ kind: "object", fields: own }',
     '{ kind: "object", fields: this.#fieldsOf(place) }',
+    "a.parquet",
   ],
   [
     "a server decompresses all calls at once",
@@ -35,6 +37,47 @@ const faults: readonly (readonly [
     "lib/net/runtime/own_http2.ts",
     "createServer({ ...given, heldBytesMax, crowd })",
     "createServer({ ...given, heldBytesMax })",
+    "connections above the bound",
+  ],
+  [
+    "the HTTP port of a router counts no connections",
+    "limits/memory",
+    "lib/net/access/guard.ts",
+    "sockets, tls, bounds }",
+    "sockets, tls }",
+    "that are idle longest",
+  ],
+  [
+    "a reset before the accept closes an HTTP port",
+    "limits/memory",
+    "lib/base/bounded_http.ts",
+    "!hasLeft(error) && ",
+    "",
+    "resets its connection",
+  ],
+  [
+    "the cut of a closing HTTP connection ends the process",
+    "lib/base/bounded_http",
+    "lib/base/bounded_http.ts",
+    "const cut = connectionCut();",
+    "const cut = new AbortController();",
+    "connections are closing",
+  ],
+  [
+    "open HTTP requests have no bound",
+    "lib/base/bounded_http",
+    "lib/base/http_crowd.ts",
+    "this.#requests++;",
+    "",
+    "refuses a further request",
+  ],
+  [
+    "stray names leave any number of holds",
+    "lib/records/flow/many_partitions",
+    "lib/records/flow/admission/source_session.ts",
+    "this.#batches.requireHolds(view);",
+    "",
+    "stores holds for only",
   ],
   [
     "a full port refuses the routers too",
@@ -77,6 +120,7 @@ const faults: readonly (readonly [
     "lib/apply/yaml_bounds.ts",
     "{ maxAliasCount: -1 }",
     "",
+    "one anchor",
   ],
   [
     "a file has any number of tokens",
@@ -91,6 +135,7 @@ const faults: readonly (readonly [
     "lib/formats/table_doubts.ts",
     "this.#full.some((at) => !cells[at])",
     "this.#columns.some((_, at) => !cells[at] && this.#full.includes(at))",
+    "sparse table",
   ],
   [
     "large headers are refused without a reason",
@@ -116,9 +161,10 @@ const faults: readonly (readonly [
 ];
 
 export const limitMutants: readonly Mutant[] = faults.map((
-  [name, job, file, from, to],
+  [name, job, file, from, to, filter],
 ) => ({
   name: `limits: ${name}`,
   job,
+  ...filter && { filter },
   edits: [{ file, from, to }],
 }));

@@ -162,7 +162,6 @@ export class ColumnReader {
   async #fetch(length: number): Promise<void> {
     const had = this.#window, left = this.#end - this.#position;
     if (length <= had.length) return;
-    if (length > parquetPageBytesMax) throw pageTooLarge();
     if (length > left) throw new Misfit("ends inside a page");
     const more = Math.min(left, length + this.#input.windowBytes) - had.length;
     this.#window = await bytesAt(
@@ -194,7 +193,7 @@ export class ColumnReader {
     const type = header.count(1),
       size = header.count(2),
       end = start + header.count(3);
-    if (size > parquetPageBytesMax) throw pageTooLarge();
+    if (Math.max(size, end - start) > parquetPageBytesMax) throw pageTooLarge();
     await this.#fetch(end);
     const packed = this.#window.subarray(start, end), sum = header.integer(4);
     this.#window = this.#window.subarray(end);
