@@ -283,12 +283,12 @@ export const largeFormatTrials: readonly Trial[] = [
     (n) => firstRow("parquet", parquetFile(split(n, 8 * mib - 1))),
     { words: "1024 MiB", framing: 128 * 10 },
   ),
-  // Each text counts with 32 bytes more, and the names of the parts count too.
+  // Each text counts with its quotes and 32 bytes more, and the names of the parts count too.
   refused(
     "workbookSharedBytesMax",
     "a workbook",
     (n) =>
-      sheet(rowsXml(["a"], [1]), shared(split(n, 32_000).map((it) => it - 32))),
+      sheet(rowsXml(["a"], [1]), shared(split(n, 32_000).map((it) => it - 34))),
     { framing: 1_000, step: 1_001 },
   ),
   // The header counts too, and so do two quotes for each cell.
