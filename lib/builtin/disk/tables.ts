@@ -219,6 +219,9 @@ export class Tables {
       this.#get<Record<string, number>>(`pragma ${name}`)![name]!;
     const unusedBytes = pragma("freelist_count") * diskPageBytes;
     const usedBytes = pragma("page_count") * diskPageBytes - unusedBytes;
+    if (unusedBytes < 0 || usedBytes <= 0) {
+      throw new DamageError("its header has a wrong count of free pages");
+    }
     return { usedBytes, unusedBytes };
   }
 

@@ -60,7 +60,8 @@ function inEachPage(...places: number[]): (size: number) => number[] {
 }
 
 Deno.test("a flipped byte loses only counted records", async () => {
-  const losses = await lossesOf(inEachPage(0, 4, 9, 18, 20_000, -3), flipByte);
+  const places = inEachPage(0, 4, 9, 18, 36, 20_000, -3);
+  const losses = await lossesOf(places, flipByte);
   assert(losses.some((lost) => counts.includes(lost)), `${losses}`);
 });
 
