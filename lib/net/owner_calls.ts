@@ -50,20 +50,10 @@ export class OwnerCalls implements PlainCalls {
   ): Promise<Answer<O>> {
     const call = (way: Way, given = options) =>
       way.calls.unary(method, request, withToken(given, way));
-    const mayHide = ownerNeeds.get(method.path) === "for secrets";
-    const metadata = { ...options.metadata, [ownerKey]: "wanted" };
     try {
-      return await call(
-        this.#first,
-        mayHide ? { ...options, metadata } : options,
-      );
+      return await call(this.#first, firstOptions(method, options));
     } catch (error) {
-      const way = this.#wayAfter(error);
-      // A caller that cannot read the token gets the answer without its secrets.
-      const isOptional = mayHide && trailerOf(error) !== undefined;
-      return await call(
-        await (isOptional ? way.catch(() => this.#first) : way),
-      );
+      return await call(await this.#secondWay(method, error));
     }
   }
 
@@ -73,8 +63,11 @@ export class OwnerCalls implements PlainCalls {
     requests: AsyncIterable<MessageInit<I>>,
     options: StreamOptions = {},
   ): AsyncGenerator<O, void, void> {
-    const call = (way: Way, sent: AsyncIterable<MessageInit<I>>) =>
-      way.calls.stream(method, sent, withToken(options, way));
+    const call = (
+      way: Way,
+      sent: AsyncIterable<MessageInit<I>>,
+      given = options,
+    ) => way.calls.stream(method, sent, withToken(given, way));
     if (method.kind === "client_stream") {
       // The requests can be read only once, so a call without any finds out what the router needs.
       const way = await Array.fromAsync(call(this.#first, noItems())).then(
@@ -85,10 +78,18 @@ export class OwnerCalls implements PlainCalls {
     }
     const [request] = await Array.fromAsync(requests);
     try {
-      yield* call(this.#first, onlyItem(request!));
+      const given = firstOptions(method, options);
+      yield* call(this.#first, onlyItem(request!), given);
     } catch (error) {
-      yield* call(await this.#wayAfter(error), onlyItem(request!));
+      yield* call(await this.#secondWay(method, error), onlyItem(request!));
     }
+  }
+
+  /** A caller that cannot read the token gets the answer without its secrets, if the method allows that. */
+  #secondWay(method: Pick<Method, "path">, error: unknown): Promise<Way> {
+    const way = this.#wayAfter(error);
+    const isOptional = mayHide(method) && trailerOf(error) !== undefined;
+    return isOptional ? way.catch(() => this.#first) : way;
   }
 
   /** Throws `error` unless it asks for a token that this process can read. */
@@ -111,6 +112,19 @@ export class OwnerCalls implements PlainCalls {
     if (way.calls === this.#first.calls) this.#first = way;
     return way;
   }
+}
+
+function mayHide({ path }: Pick<Method, "path">): boolean {
+  return ownerNeeds.get(path) === "for secrets";
+}
+
+/** Asks the router to refuse the call, rather than to hide a part of its answer. */
+function firstOptions<Options extends CallOptions>(
+  method: Pick<Method, "path">,
+  options: Options,
+): Options {
+  const metadata = { ...options.metadata, [ownerKey]: "wanted" };
+  return mayHide(method) ? { ...options, metadata } : options;
 }
 
 function trailerOf(error: unknown): string | undefined {

@@ -196,7 +196,7 @@ export async function startRecords(
   );
   const lags = startLags({ ...targets, node, pulls }, started);
   const process = started.add(new ProcessMetrics(systemScheduler, systemClock));
-  const sidecars = new SidecarActivity({ state, dial, clock: systemClock });
+  const sidecars = new SidecarActivity({ ...time, ...node, state, dial });
   const problems = started.add(
     await startProblems(options, {
       ...targets,

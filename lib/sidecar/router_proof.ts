@@ -1,7 +1,9 @@
 /** A sidecar without tokens has no file for its owner, so only a router may see its records. The router checks who asks. */
+import type { Method } from "../../proto/service.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { bearerOf } from "../net/access/access.ts";
 import type { Guard } from "../net/access/guard.ts";
+import { answerWithoutWords } from "../net/access/service_words.ts";
 import { tokenKey } from "../net/access/tokens_file.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 
@@ -12,17 +14,33 @@ export interface RouterProofs {
 }
 
 /** Routers with tokens send the sidecar's secret. If the sidecar has their own token, they send that. */
-export function requireRouter(
+function maySeeRecords(
   { guard, leaseId }: RouterProofs,
   { metadata }: CallContext,
-): void {
-  if (!guard.asksForOwner) return;
+): boolean {
+  if (!guard.asksForOwner) return true;
   const token = bearerOf(metadata);
   const { bearerToken } = guard.dial;
   const own = typeof bearerToken === "function" ? bearerToken() : bearerToken;
   const isKnown = [leaseId(), own]
     .some((known) => known && tokenKey(known) === tokenKey(token));
-  if (isKnown || guard.access.callerOfToken(token)?.role === "node") return;
+  return isKnown || guard.access.callerOfToken(token)?.role === "node";
+}
+
+/** Only a router gets the own words of services, which can quote a record. */
+export function answerFor<Answer>(
+  proofs: RouterProofs,
+  call: CallContext,
+  method: Method,
+  answer: Answer,
+): Answer {
+  return maySeeRecords(proofs, call)
+    ? answer
+    : answerWithoutWords(method, answer) as Answer;
+}
+
+export function requireRouter(proofs: RouterProofs, call: CallContext): void {
+  if (maySeeRecords(proofs, call)) return;
   throw new ConveyorError(
     Code.PermissionDenied,
     "A sidecar without tokens shows its records only to its routers: ask a router. If a router has asked, give the sidecar --tokens-file",

@@ -28,7 +28,7 @@ import {
 } from "../router/handlers/tail_handler.ts";
 import type { PodPushes } from "./pod_pushes.ts";
 import type { RouterPass } from "./router_pass.ts";
-import { requireRouter, type RouterProofs } from "./router_proof.ts";
+import { answerFor, requireRouter, type RouterProofs } from "./router_proof.ts";
 import { sourceOffsets, type SourceOffsetsParts } from "./source_offsets.ts";
 
 export interface RouterServicesParts extends SourceOffsetsParts, RouterProofs {
@@ -66,13 +66,16 @@ export function addRouterServices(
   server.add(eventService, pushes);
   server.add(...pass.serve(checkpointService, sourceOffsets(parts)));
   const traces = new TraceHandler(`sidecar ${sidecarId}`, flow);
+  const { traceRecord } = traceService.methods;
+  const traceHere: TraceHandler["traceRecord"] = async (name, call) =>
+    answerFor(parts, call, traceRecord, await traces.traceRecord(name, call));
   server.add(traceService, {
     traceRecord: (name, call) =>
       name.local
-        ? traces.traceRecord(name, call)
-        : pass.unary(traceService.methods.traceRecord, name, call).catch(
+        ? traceHere(name, call)
+        : pass.unary(traceRecord, name, call).catch(
           async (error) => ({
-            ...await traces.traceRecord(name, call),
+            ...await traceHere(name, call),
             unanswered: { routers: messageOf(error) },
           }),
         ),

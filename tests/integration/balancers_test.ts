@@ -231,7 +231,9 @@ test("HAProxy: a quiet watch needs the timeouts of the manual", async () => {
     await proxy.start();
     await proxy.addRoute();
     const client = stack.use(await RegistryClient.connect(proxy.url));
-    return client.watchServices()[Symbol.asyncIterator]();
+    // The owner's watch would go past the proxy.
+    const anonymous = { metadata: { authorization: "None" } };
+    return client.watchServices({}, anonymous)[Symbol.asyncIterator]();
   };
   const watch = await watchBehind(advised);
   const event = watch.next();

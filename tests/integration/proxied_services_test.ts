@@ -83,7 +83,9 @@ test("heartbeats, a watch and a tail outlast the idle timeouts of nginx", async 
   const { registrationId } = await registry.register({
     identity: { serviceId: "other", name: "other", serviceType: 3 },
   });
-  const watch = registry.watchServices()[Symbol.asyncIterator]();
+  // The owner's watch would go past the proxy.
+  const anonymous = { metadata: { authorization: "None" } };
+  const watch = registry.watchServices({}, anonymous)[Symbol.asyncIterator]();
   const event = async () => {
     const { eventType, service } = (await watch.next()).value;
     return `${EventType[eventType]} ${service.identity.serviceId}`;

@@ -27,6 +27,20 @@ export const dashboardMutants: readonly Mutant[] = [
     "return call",
   ),
   mutant(
+    "another user watches the words of a service",
+    "update/steps/page",
+    "lib/router/owner/owner_gate.ts",
+    "answersWithoutWords(method, answers())",
+    "answers()",
+  ),
+  mutant(
+    "a sidecar gives each caller the words of a service",
+    "update/steps/page",
+    "lib/sidecar/router_proof.ts",
+    "return maySeeRecords(proofs, call)",
+    "return call",
+  ),
+  mutant(
     "a missing tokens file opens no problem",
     "update/steps/page",
     "lib/cli/credential_files.ts",

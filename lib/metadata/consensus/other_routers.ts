@@ -48,9 +48,9 @@ export function routerCallee({ secret }: RouterPlace, url: string): Callee {
 
 /** As `routerCallee`. Any user can register a sidecar, so it gets only the id of its own lease. */
 export function sidecarCallee(
-  { isTokenless }: RouterPlace,
+  { isTokenless }: Pick<RouterPlace, "isTokenless">,
   sidecar: Readonly<Sidecar>,
-): Pick<Sidecar, "endpoint" | "secret"> {
-  const { endpoint, secret, registrationId } = sidecar;
-  return isTokenless ? { endpoint, secret: secret ?? registrationId } : sidecar;
+): Readonly<Sidecar> {
+  const secret = sidecar.secret ?? sidecar.registrationId;
+  return isTokenless ? { ...sidecar, secret } : sidecar;
 }

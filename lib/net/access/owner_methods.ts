@@ -54,6 +54,7 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
       "ListPipelines",
       "GetClusterStatus",
     ],
+    "conveyor.registry.ServiceRegistry": ["ListServices", "WatchServices"],
     "conveyor.trace.RecordTraces": ["TraceRecord"],
     "conveyor.history.PipelineHistory": ["GetVersion"],
   },

@@ -1,7 +1,7 @@
 // Pure
 /**
  * The words of a service, a function or a database can quote a record. So they need the right to see records, in
- * each answer of a router and on the dashboard. Other readers get the code, and the phrases that the router knows:
+ * each answer of a router or sidecar, and on the dashboard. Other readers get the code, and the phrases that the router knows:
  *
  *   UNAVAILABLE: Cannot call "/…/WriteBatch": timeout at card 4111
  *   UNAVAILABLE, timeout (only an operator sees the whole error)
@@ -25,6 +25,7 @@ import type {
 import type { GetActivityResponse } from "../../../proto/messages/sidecar.ts";
 import type { RecordTrace } from "../../../proto/messages/trace.ts";
 import { schema } from "../../../proto/schema.ts";
+import type { Method } from "../../../proto/service.ts";
 import { ownEntry } from "../../base/own_entry.ts";
 import type { ProblemKind } from "../../monitor/problems/kinds.ts";
 import {
@@ -166,9 +167,15 @@ const answers: Readonly<Record<string, (answer: never) => object>> = {
   }),
 };
 
-/** `answer` is a decoded answer of the method at `path`. */
-export function answerWithoutWords(path: string, answer: object): object {
-  return ownEntry(answers, path)?.(answer as never) ?? answer;
+/** A handler may leave out the fields that are empty. */
+export function wholeOf({ response }: Method, answer: unknown): object {
+  return response.decode(response.encode(answer as never)) as object;
+}
+
+/** `answer` comes from a handler of `method`. */
+export function answerWithoutWords(method: Method, answer: unknown): object {
+  const whole = wholeOf(method, answer);
+  return ownEntry(answers, method.path)?.(whole as never) ?? whole;
 }
 
 export type WordFilter = (answer: Uint8Array) => Uint8Array;

@@ -120,7 +120,8 @@ export class Places {
       })),
       ...sidecars.map((sidecar) => ({
         name: `sidecar ${sidecar.sidecarId}`,
-        activity: () => this.#call(sidecar, getActivity, {}),
+        activity: () =>
+          this.#call(sidecarCallee(this.#parts, sidecar), getActivity, {}),
       })),
     ];
   }
@@ -184,7 +185,7 @@ export class Places {
     }
     try {
       const { services } = await this.#call(
-        this.#urlOf(lead),
+        routerCallee(this.#parts, this.#urlOf(lead)),
         registryService.methods.listServices,
         { includeUnhealthy: true },
       );

@@ -119,8 +119,7 @@ async function askAll(
   };
   const pods = runningPlaces(state, stored.pipelineId)
     .flatMap(({ sidecarId }) => state.sidecars.get(sidecarId) ?? []);
-  const callees = [...new Set(pods)]
-    .map((pod) => ({ ...pod, ...sidecarCallee(parts, pod) }));
+  const callees = [...new Set(pods)].map((pod) => sidecarCallee(parts, pod));
   const [own, routers, sidecars] = await abortable(
     Promise.all([
       setAsideHere(flow, stored).catch(asConveyorError),

@@ -15,7 +15,7 @@ import { bearerOf } from "../../net/access/access.ts";
 import { digestOf } from "../../net/access/owner_file.ts";
 import { type OwnerNeed, ownerNeeds } from "../../net/access/owner_methods.ts";
 import { isRouterSecret } from "../../net/access/router_secret.ts";
-import { answerWithoutWords } from "../../net/access/service_words.ts";
+import { answerWithoutWords, wholeOf } from "../../net/access/service_words.ts";
 import type {
   CallContext,
   Handlers,
@@ -74,6 +74,15 @@ export class OwnerGate implements ServiceHost {
         return handler(request, call);
       };
     }
+    if (need === "for secrets" && method.kind === "server_stream") {
+      return (request, call) => {
+        const answers = () => handler(request, call) as AsyncIterable<unknown>;
+        if (this.#isOwner(call) || this.#isMember(call)) return answers();
+        // Any later answer can have words, and a stream can be repeated only before its first answer.
+        if (call.metadata[ownerKey]) throw this.#refusalOfSecrets();
+        return answersWithoutWords(method, answers());
+      };
+    }
     if (need === "for secrets") {
       return async (request, call) => {
         const answer = await handler(request, call) as WithPipelines;
@@ -87,7 +96,7 @@ export class OwnerGate implements ServiceHost {
         const answer = await handler(request, call);
         return this.#isOwnerOrMember(need, call)
           ? answer
-          : answerWithoutWords(method.path, wholeOf(method, answer));
+          : answerWithoutWords(method, answer);
       };
     }
     return (request, call) => {
@@ -132,14 +141,16 @@ export class OwnerGate implements ServiceHost {
     const whole: WithPipelines = wholeOf(method, answer);
     const { config, pipelines } = whole;
     const hidden = {
-      ...answerWithoutWords(method.path, whole),
+      ...answerWithoutWords(method, whole),
       ...config && { config: withoutSecrets(config) },
       ...pipelines && { pipelines: pipelines.map(withoutSecrets) },
     };
     if (!metadata[ownerKey] || isDeepStrictEqual(hidden, whole)) return hidden;
-    throw this.#parts.token.refusal(
-      "read the secrets and errors of a pipeline",
-    );
+    throw this.#refusalOfSecrets();
+  }
+
+  #refusalOfSecrets(): ConveyorError {
+    return this.#parts.token.refusal("read secrets and whole errors");
   }
 
   async #refuseDefaultGrants(
@@ -154,9 +165,11 @@ export class OwnerGate implements ServiceHost {
   }
 }
 
-/** A handler may leave out the fields that are empty. */
-function wholeOf({ response }: Method, answer: unknown): object {
-  return response.decode(response.encode(answer as never)) as object;
+async function* answersWithoutWords(
+  method: Method,
+  answers: AsyncIterable<unknown>,
+): AsyncGenerator<object> {
+  for await (const answer of answers) yield answerWithoutWords(method, answer);
 }
 
 /** The handler refuses an invalid pipeline in its own way. */

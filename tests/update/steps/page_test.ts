@@ -5,13 +5,28 @@ import {
   assertMatch,
   assertStringIncludes,
 } from "@std/assert";
-import { AdminClient, Code, ConveyorError, SourceClient } from "@conveyor/grpc";
+import {
+  AdminClient,
+  Code,
+  ConveyorError,
+  HealthStatus,
+  RegistryClient,
+  ServiceType,
+  Sidecar,
+  SourceClient,
+} from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { configureLog } from "../../../lib/base/log.ts";
 import { ownerKey } from "../../../lib/base/metadata_keys.ts";
 import { Channel } from "../../../lib/net/channel.ts";
-import { adminService, sidecarDataService } from "../../../proto/services.ts";
+import { onlyItem } from "../../../lib/net/only_item.ts";
+import {
+  adminService,
+  sidecarDataService,
+  traceService,
+} from "../../../proto/services.ts";
 import { tokenOf, tokensFor } from "../../fixtures/net/role_tokens.ts";
+import { pipelineThrough } from "../../fixtures/net/team_tokens.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { TextLineStream } from "../../fixtures/process/text_lines.ts";
@@ -22,6 +37,7 @@ import { until } from "../../fixtures/time/until.ts";
 
 configureLog({ level: "ERROR" });
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
+const stranger = { metadata: { authorization: "None" } };
 const words = 'timeout in group "oncology"';
 const lines = ["status", "status pay -o json", "problems", "trace pay 1"];
 
@@ -29,6 +45,10 @@ function refusingSink() {
   return serveSink(() => {
     throw new ConveyorError(Code.Unavailable, words);
   }, { address: "127.0.0.1:0", signals: false });
+}
+
+function textOf(answer: unknown): string {
+  return Deno.inspect(answer, { depth: 9, strAbbreviateSize: 999 });
 }
 
 function payFile(url: string): string {
@@ -127,7 +147,6 @@ Deno.test(
       );
     }
     const { getActivity } = sidecarDataService.methods;
-    const stranger = { metadata: { authorization: "None" } };
     for (
       const answer of [
         await channel.unary(getPipeline, { pipelineId: "pay" }, stranger),
@@ -136,8 +155,101 @@ Deno.test(
         await channel.unary(getActivity, { problems: {} }, stranger),
       ]
     ) {
-      const text = Deno.inspect(answer, { depth: 9, strAbbreviateSize: 999 });
+      const text = textOf(answer);
       assert(text.includes("UNAVAILABLE") && !text.includes("oncology"), text);
+    }
+  },
+);
+
+Deno.test(
+  "without tokens, only the owner gets the health message of a service",
+  unchecked,
+  async () => {
+    await using setup = await RouterSetup.start();
+    await using registry = await RegistryClient.connect(setup.url);
+    await using watcher = await RegistryClient.connect(setup.url);
+    await using other = await RegistryClient.connect(setup.url);
+    const serviceId = "store-1";
+    const { registrationId } = await registry.register({
+      identity: { serviceId, name: "store", serviceType: ServiceType.Sink },
+    });
+    // These streams begin before the service has any words.
+    const [own, strange] = [{}, stranger].map((options) =>
+      watcher.watchServices({}, options)[Symbol.asyncIterator]()
+    );
+    await Promise.all([own!.next(), strange!.next()]);
+    const status = HealthStatus.Degraded, part = { status, message: words };
+    const health = { ...part, components: { disk: part } };
+    await Array.fromAsync(
+      registry.heartbeats(onlyItem({ serviceId, registrationId, health })),
+    );
+    const all = { includeUnhealthy: true };
+    assertStringIncludes(textOf(await own!.next()), "oncology");
+    assertStringIncludes(textOf(await registry.listServices(all)), "oncology");
+    await Deno.remove(`${setup.dataDir}/owner.token`);
+    const late = other.watchServices()[Symbol.asyncIterator]();
+    for (
+      const answer of [
+        await strange!.next(),
+        await registry.listServices(all, stranger),
+        await late.next(),
+        await other.listServices(all),
+      ]
+    ) {
+      const text = textOf(answer);
+      assert(
+        text.includes("timeout (only") && !text.includes("oncology"),
+        text,
+      );
+    }
+    for (const watch of [own, strange, late]) await watch!.return!();
+  },
+);
+
+Deno.test(
+  "without tokens, a sidecar gives the words of an error only to its routers",
+  unchecked,
+  async () => {
+    await using sink = await refusingSink();
+    await using setup = await RouterSetup.start({ drainTimeoutMs: 1 });
+    await using sidecar = new Sidecar({
+      sidecarId: "pod",
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      httpAddr: "",
+      services: [
+        { name: "pay", type: "source" },
+        { name: "store", type: "sink", url: sink.url },
+      ],
+      settings: { drainTimeoutMs: 1 },
+    });
+    await using admin = await AdminClient.connect(setup.url);
+    await admin.createPipeline(pipelineThrough("pay", "pay", "store"));
+    const pod = `http://${(await sidecar.start()).grpc}`;
+    await using source = await SourceClient.connectToSidecar(pod, "pay");
+    source.push(numbers(1)).catch(() => {});
+    for (const line of lines) {
+      await until(async () =>
+        (await ctl([...line.split(" "), "--router", setup.url])).stdout
+          .includes("oncology")
+      );
+    }
+    const channel = await Channel.connect(pod);
+    setup.own({ [Symbol.asyncDispose]: async () => await channel.close() });
+    const { getActivity } = sidecarDataService.methods;
+    const record = { sourceId: "pay", sequenceNumber: 1n, local: true };
+    for (
+      const ask of [
+        () => channel.unary(getActivity, {}, stranger),
+        () => channel.unary(getActivity, { problems: {} }, stranger),
+        () => channel.unary(traceService.methods.traceRecord, record, stranger),
+      ]
+    ) {
+      let text = "";
+      await until(async () =>
+        (text = textOf(await ask())).includes("UNAVAILABLE")
+      );
+      assert(!text.includes("oncology"), text);
     }
   },
 );
