@@ -30,8 +30,10 @@ export const undecidedMsMax = 10_000;
 export const eventLastsMs = 600_000;
 /** Refusals count as continuous if no pause between them is this long. */
 export const refusalPauseMs = 300_000;
-/** A paused pipeline has a problem for this long after it has rejected a push. */
+/** A push to a paused or missing pipeline stays a problem for this long. */
 export const rejectedPushMs = 60_000;
+/** The most sources without a pipeline that are a problem at once. A producer can invent any number of them. */
+export const unreadSourcesMax = 10;
 /** The failure of a stage without records is past after this time. */
 export const idleFailureMs = 60_000;
 /** A stage hangs if it gets no answer for this long, and for much longer than its calls take. */

@@ -162,6 +162,12 @@ const kinds = {
     explains: ["records_rejected"],
     advice: 'Run "conveyor enable PIPELINE", or stop the producer',
   },
+  pushed_without_pipeline: {
+    severity: "warning",
+    opensAfterMs: 5_000,
+    advice:
+      "Create its pipeline, correct the producer's id, or stop the producer",
+  },
   room_short: {
     severity: "warning",
     opensAfterMs: 10_000,

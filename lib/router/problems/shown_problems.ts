@@ -1,5 +1,5 @@
 // Pure
-/** The problems that a limited token may see: those of its pipelines, and the health of the cluster. */
+/** The problems that a limited token may see: those of its pipelines and sources, and the health of the cluster. */
 import type {
   ListedProblem,
   ProblemReport,
@@ -55,6 +55,7 @@ function shownProblem(problem: ListedProblem, reach: Reach): ListedProblem {
 function isShown(problem: ListedProblem, reach: Reach): boolean {
   const { pipelineId, kind, subject, places } = problem;
   if (pipelineId !== "") return reach.has(pipelineId, "pipeline");
+  if (kind === "pushed_without_pipeline") return reach.has(subject);
   const isOwn = (process: string) => reach.hasProcess(process);
   return healthKinds.includes(kind as ProblemKind) && isOwn(subject) &&
     places.some(isOwn);

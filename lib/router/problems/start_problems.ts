@@ -7,8 +7,8 @@ import { ProblemHistory } from "../../monitor/problems/history.ts";
 import { ProblemList } from "../../monitor/problems/problem_list.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
 import type { ResolvedRouterOptions } from "../router_options.ts";
-import { pausedPushFinder } from "./paused_pushes.ts";
 import { processFinders, type ProcessParts } from "./process_finders.ts";
+import { rejectedPushFinder } from "./rejected_pushes.ts";
 import { type RouterFinderParts, routerFinders } from "./router_finders.ts";
 import { stageFinder } from "./stage_finder.ts";
 import {
@@ -44,7 +44,7 @@ export async function startProblems(
   list.add(
     ...routerFinders({ ...parts, files }),
     ...standstillFinders(parts),
-    pausedPushFinder(state, parts.flow.counters.untaken, clock),
+    rejectedPushFinder(state, parts.flow.counters.untaken, clock),
     // A stage knows more about its dead letters than their store.
     ...processFinders({ ...parts, clock, guard, shownId }),
   );

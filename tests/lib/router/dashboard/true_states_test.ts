@@ -55,6 +55,27 @@ Deno.test("a reader that waits for a silent sink of another is not idle", async 
   assert(longWaitMs >= 20_000);
 });
 
+Deno.test("a registered service that gives no answer is in trouble", async () => {
+  await using day = await WatchedFlow.start(readers);
+  for (const name of Object.keys(readers)) await day.register(name);
+  const healthOfSinks = async () => {
+    const { view } = await day.frame("view=services");
+    assert(view.kind === "services");
+    return view.services.rows.filter(({ type }) => type === "sink")
+      .map(({ name, health }) => `${name}: ${health}`);
+  };
+  day.moods.set("billing", "is silent");
+  day.push("orders", 3);
+  await day.pass(70_000);
+  assertEquals(await healthOfSinks(), [
+    "billing: in trouble",
+    "archive: healthy",
+  ]);
+  await day.pass(40_000);
+  assertEquals(day.written("billing"), 3);
+  assertEquals(await healthOfSinks(), ["archive: healthy", "billing: healthy"]);
+});
+
 Deno.test("a paused pipeline counts the pushes that it rejects", async () => {
   await using day = await WatchedFlow.start({ archive: "orders" });
   await day.setEnabled("archive", false);
@@ -70,6 +91,22 @@ Deno.test("a paused pipeline counts the pushes that it rejects", async () => {
   const after = await pageOf(day, "archive");
   assertEquals([after.graph.rejected, after.open], [0, []]);
   assertEquals(day.written("archive"), 3);
+});
+
+Deno.test("a source that no pipeline reads is a problem of its team", async () => {
+  await using day = await WatchedFlow.start({ archive: "orders" });
+  day.push("odrers", 3);
+  await day.pass(10_000);
+  const textsFor = async (reach?: Reach) =>
+    (await day.frame("", reach)).problems.open.rows.map(({ text }) => text);
+  const text = 'No pipeline reads source "odrers", so its records are rejected';
+  assertEquals(await textsFor(), [text]);
+  assertEquals(await textsFor(reachOf("o*")), [text]);
+  assertEquals(await textsFor(reachOf("archive,orders")), []);
+
+  for (let n = 0; n < 30; n++) day.push(`invented-${n}`, 1);
+  await day.pass(10_000);
+  assertEquals((await textsFor()).length, 10);
 });
 
 Deno.test("a resume reports no records", async () => {

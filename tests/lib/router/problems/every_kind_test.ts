@@ -93,11 +93,13 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   // The tests of neighbours cover the finder of these two.
   source_starved: ({ is }) =>
     is.finder = () => [{ kind: "source_starved", text: "It has no room" }],
-  // The tests of held and paused pipelines cover the finders of these two.
+  // The tests of held, paused and missing pipelines cover the finders of these three.
   source_held: ({ is }) =>
     is.finder = () => [{ kind: "source_held", text: "It gets no acks" }],
   pushed_while_paused: ({ is }) =>
     is.finder = () => [{ kind: "pushed_while_paused", text: "It rejects" }],
+  pushed_without_pipeline: ({ is }) =>
+    is.finder = () => [{ kind: "pushed_without_pipeline", text: "None" }],
   room_short: ({ is }) =>
     is.finder = () => [{ kind: "room_short", text: "Little is left" }],
   // `integration/limits` covers its finder.

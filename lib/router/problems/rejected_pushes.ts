@@ -1,7 +1,8 @@
-/** Finds the paused pipelines whose producers still push. */
+/** Finds the producers that push although their pipeline is paused, or does not exist. */
 import type { Clock } from "../../base/clock.ts";
+import { quote } from "../../base/errors.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { rejectedPushMs } from "../../monitor/limits.ts";
+import { rejectedPushMs, unreadSourcesMax } from "../../monitor/limits.ts";
 import type { Finder } from "../../monitor/problems/finding.ts";
 import { Growth } from "../../monitor/problems/growth.ts";
 import type { UntakenPushes } from "../../records/flow/untaken_pushes.ts";
@@ -24,7 +25,7 @@ export function rejectedWhilePaused(
   return sums;
 }
 
-export function pausedPushFinder(
+export function rejectedPushFinder(
   state: PausedState,
   untaken: UntakenPushes,
   clock: Clock,
@@ -44,5 +45,26 @@ export function pausedPushFinder(
         detail: `${records} rejected`,
       };
     }
+    for (const id of unreadSources(state, recent).slice(-unreadSourcesMax)) {
+      yield {
+        kind: "pushed_without_pipeline",
+        subject: id,
+        text: `No pipeline reads source ${
+          quote(id)
+        }, so its records are rejected`,
+        detail: `${recent.get(id)!.records} rejected`,
+      };
+    }
   };
+}
+
+function unreadSources(
+  state: PausedState,
+  counts: UntakenPushes["bySource"],
+): string[] {
+  if (counts.size === 0) return [];
+  const read = new Set(
+    state.pipelines.list().flatMap((each) => state.sourceIdsOf(each)),
+  );
+  return [...counts.keys()].filter((id) => !read.has(id));
 }
