@@ -84,6 +84,7 @@ async function endsLogin(browser: Browser, router: WatchedRouter) {
 
 async function limitsSidecars(browser: Browser, router: WatchedRouter) {
   router.errorOf = () => undefined;
+  const producers = new Map<string, SourceClient>();
   for (const team of ["hr", "shop"]) {
     const [source, sink] = [`${team}-web`, `${team}-store`];
     const sidecar = router.use(
@@ -107,11 +108,10 @@ async function limitsSidecars(browser: Browser, router: WatchedRouter) {
       pipelineThrough(`${team}-line`, source, sink),
     );
     const { grpc } = await sidecar.start();
-    await using producer = await SourceClient.connectToSidecar(
-      `http://${grpc}`,
-      source,
-      asOperator,
+    const producer = router.use(
+      await SourceClient.connectToSidecar(`http://${grpc}`, source, asOperator),
     );
+    producers.set(team, producer);
     await producer.push(numbers(3));
   }
   assertEquals(router.stored.length, 6);
@@ -121,6 +121,18 @@ async function limitsSidecars(browser: Browser, router: WatchedRouter) {
   await page.keyboard.press("3");
   await shows(page, "tr", /shop-store.*shop-podsidecar.*healthy/);
   await assertLacks(page, "hr-");
+
+  router.errorOf = () => new ConveyorError(Code.Unavailable, `No ${card}`);
+  const pushed = producers.get("shop")!.push(numbers(1, 4));
+  await shows(page, "tr", /shop-podsidecar.*in trouble.*UNAVAILABLE/);
+  await assertLacks(page, card);
+  const all = await router.open(browser, tokenOf("operator"), "view=services");
+  await shows(all, "tr", /shop-podsidecar.*in trouble.*No card 4111/);
+  await shows(all, "tr", /hr-podsidecar.*healthy/);
+  await all.close();
+  router.errorOf = () => undefined;
+  await pushed;
+  await shows(page, "tr", /shop-podsidecar.*healthy/);
   return page;
 }
 

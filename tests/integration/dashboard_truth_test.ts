@@ -1,6 +1,7 @@
 /**
  * Goal: the page calls nothing healthy that is broken or unknown, and reports no records that nobody has pushed.
- * Method: chromium opens one of three routers. Sinks fail, pipelines pause, and the other two routers are killed.
+ * Method: chromium opens one of three routers. Sinks fail, pipelines pause, a token is revoked, and the other
+ * two routers and a sink are killed.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
@@ -9,6 +10,7 @@ import type { Page } from "playwright-core";
 import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   browserMissing,
@@ -33,6 +35,8 @@ class Site implements AsyncDisposable {
   readonly stack = new AsyncDisposableStack();
   cluster!: RouterCluster;
   admin!: AdminClient;
+  /** A registered sink in its own process. */
+  spare!: ServerProcess;
   readonly #sources = new Map<string, SourceClient>();
   #next = 1;
 
@@ -69,6 +73,13 @@ class Site implements AsyncDisposable {
         edges: ["in -> out"],
       });
     }
+    this.spare = this.stack.use(
+      new ServerProcess(
+        [urls[0]!, "spare", "127.0.0.1:0", `${folder}/spare`, tokens.all],
+        { deno, script: "tests/fixtures/services/file_sink.ts" },
+      ),
+    );
+    await this.spare.line("ready");
     for (const id of ["orders", "clicks"]) {
       const source = await SourceClient.connect(urls[1]!, id, login);
       this.#sources.set(id, this.stack.use(source));
@@ -105,10 +116,11 @@ testOrSkip(
       };
       const { page, faults } = await logIn(tokens.all);
       await seesRates(page, site);
+      await seesPause(page, site);
       const team = await logIn(tokens.team);
       await seesHeldPipeline(page, team.page, site);
+      await seesTypo(page, team.page, `${folder}/tokens`);
       await team.page.close();
-      await seesPause(page, site);
       await seesUnknown(page, site);
       assertEquals([...faults, ...team.faults], []);
     }),
@@ -139,7 +151,7 @@ async function seesRates(page: Page, site: Site): Promise<void> {
 
 async function seesHeldPipeline(page: Page, team: Page, site: Site) {
   site.errors.set("billing", Code.Unavailable);
-  const pushed = site.push("orders", 500);
+  const pushed = site.push("orders", 150_000);
   await open(page, "#view=pipeline&pipeline=archive");
   await shows(page, ".bar", /in trouble\s*held up/);
   await shows(page, ".banner.bad li", /held up.*conveyor problems billing/);
@@ -164,9 +176,20 @@ async function seesHeldPipeline(page: Page, team: Page, site: Site) {
   await shows(page, ".banner.good", "No open problems");
 }
 
+async function seesTypo(page: Page, team: Page, file: string): Promise<void> {
+  const text = await Deno.readTextFile(file);
+  const revoked = text.replace(/^viewer:.*\n/m, "");
+  await Deno.writeTextFile(file, `${revoked}veiwer x\n`);
+  await shows(team, ".notice", "Your login has ended");
+  assert(!(await team.innerText("body")).includes("archive"));
+  await shows(page, ".banner.warn li", /line 3.*Correct the line/s);
+  await Deno.writeTextFile(file, revoked);
+  await shows(page, ".banner.good", "No open problems");
+}
+
 async function seesPause(page: Page, site: Site): Promise<void> {
   await open(page, "#view=pipeline&pipeline=visits");
-  await site.push("clicks", 2_000);
+  await site.push("clicks", 20_000);
   let question = "";
   page.once("dialog", (dialog) => {
     question = dialog.message();
@@ -181,6 +204,9 @@ async function seesPause(page: Page, site: Site): Promise<void> {
   const pushed = site.push("clicks", 1).catch(() => {});
   await shows(page, ".badge", /\d+ records? rejected/);
   await shows(page, ".banner.warn li", "paused, so it rejects");
+  // A point of the plot is a mean, so the push must first lie in the past.
+  await until(async () => (await plotOf(page)).endsWith("__"));
+  const before = await plotOf(page);
   await click(page, "Resume");
   const rates = new Set<string>();
   await until(async () => {
@@ -189,6 +215,18 @@ async function seesPause(page: Page, site: Site): Promise<void> {
   });
   assert([...rates].every((it) => parseFloat(it) < 2), [...rates].join());
   await pushed;
+  await until(async () => (await plotOf(page)).length > before.length + 1);
+  assertEquals(
+    (await plotOf(page)).replace(/_+$/, ""),
+    before.replace(/_+$/, ""),
+  );
+}
+
+/** The points that the plot of the rate draws: "^" for one above 1 % of the peak, and "_" for the others. */
+async function plotOf(page: Page): Promise<string> {
+  const path = await page.getAttribute(".plot.rate path.line", "d");
+  return [...path!.matchAll(/,([\d.]+)/g)]
+    .map(([, y]) => Number(y) < 99 ? "^" : "_").join("");
 }
 
 async function seesUnknown(page: Page, site: Site): Promise<void> {
@@ -212,8 +250,11 @@ async function seesUnknown(page: Page, site: Site): Promise<void> {
   await open(page, "#view=pipeline&pipeline=visits");
   await shows(page, "td[data-head='Dead letters']", "unknown");
 
-  await site.cluster.nodes[2]!.kill();
   await page.keyboard.press("3");
+  await shows(page, "tr", /^spare.*healthy/);
+  await site.cluster.nodes[2]!.kill();
+  await site.spare[Symbol.asyncDispose]();
+  await shows(page, "tr", /^spare.*unknown/);
   await shows(page, "tr", /^archive.*unknown/);
   assertEquals(await page.locator("tr .badge.good").count(), 0);
 }
