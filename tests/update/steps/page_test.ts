@@ -3,6 +3,7 @@ import {
   assert,
   assertEquals,
   assertMatch,
+  assertRejects,
   assertStringIncludes,
 } from "@std/assert";
 import {
@@ -283,5 +284,29 @@ Deno.test(
       if (reason) return assertStringIncludes(reason, "timeout in group");
     }
     throw new Error("The page has shown no trouble");
+  },
+);
+
+Deno.test(
+  "the records of a source without a pipeline arrive once it has one",
+  unchecked,
+  async () => {
+    const got: bigint[] = [];
+    await using sink = await serveSink(
+      ({ id }) => void got.push(id!.sequenceNumber),
+      { address: "127.0.0.1:0", signals: false },
+    );
+    await using setup = await RouterSetup.start();
+    const run = (...args: string[]) => ctl([...args, "--router", setup.url]);
+    const isAdvised = async () =>
+      /source "pay".*Create its pipeline/s.test((await run("problems")).stdout);
+    const source = await setup.source("pay");
+    await assertRejects(() => source.pushAll(numbers(2)));
+    await until(isAdvised);
+    await Deno.writeTextFile(`${setup.dataDir}/pay.yaml`, payFile(sink.url));
+    await run("apply", "-f", `${setup.dataDir}/pay.yaml`);
+    await source.pushAll(numbers(2));
+    assertEquals(got, [1n, 2n]);
+    await until(async () => !await isAdvised());
   },
 );
