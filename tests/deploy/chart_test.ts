@@ -247,3 +247,24 @@ test("The routers' monitor has their scheme, and expects a name of their certifi
   );
   assertEquals(scraped({ tls: { mode: "disabled" } }), "http");
 });
+
+test("The monitors verify the user's own certificates, or the chart names the missing value", () => {
+  const configs = (values: object, tlsConfig = {}) => {
+    const podMonitor = { enabled: true, tlsConfig };
+    const { objects } = render({ ...values, podMonitor });
+    return ["", "-sidecars"].map((end) =>
+      objects[`PodMonitor/shop-conveyor${end}`].spec.podMetricsEndpoints[0]
+        .tlsConfig
+    );
+  };
+  const ca = { secret: { name: "mine", key: "ca.crt" } };
+  const routers = { serverName: "a", ca }, sidecars = { serverName: "b", ca };
+  const inSecret = { tls: { secret: "mine" } };
+  assertEquals(configs(inSecret)[1], { ca });
+  assertEquals(configs(inSecret, { sidecars })[1], sidecars);
+
+  const own = { env: { CONVEYOR_TLS_CERT: "/a.crt", CONVEYOR_TLS_KEY: "/a" } };
+  assertThrows(() => configs(own), Error, "podMonitor.tlsConfig.routers");
+  assertThrows(() => configs(own, { routers }), Error, "tlsConfig.sidecars");
+  assertEquals(configs(own, { routers, sidecars }), [routers, sidecars]);
+});

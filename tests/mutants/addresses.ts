@@ -90,4 +90,14 @@ export const addressMutants: readonly Mutant[] = [{
     from: "paths.push(...secretsIn(accessDir));",
     to: ";",
   }],
+}, {
+  name:
+    "addresses: a monitor gives its token to a server that it cannot verify",
+  job: "deploy/chart",
+  filter: "The monitors verify",
+  edits: [{
+    file: "docs/deploy/chart/templates/_access.tpl",
+    from: "toJson ($given | default $config)",
+    to: 'toJson (dict "insecureSkipVerify" true)',
+  }],
 }];

@@ -81,6 +81,8 @@ once: {}
 podMonitor:
   enabled: false
   labels: {}
+  # Each replaces the tlsConfig of a monitor, for certificates whose names or authority the chart does not know.
+  tlsConfig: { routers: {}, sidecars: {} }
 
 # The routers' bounds on bytes follow the memory limit.
 resources:

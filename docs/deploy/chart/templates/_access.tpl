@@ -47,28 +47,29 @@ a release is new only if Helm sees their Secret. Otherwise the values must decid
 {{- end }}
 
 {{/*
-How Prometheus reaches a router, or a sidecar if `isSidecar`. It dials the address of a pod, so it must expect a name
-of the certificate. Of the user's own certificates, the chart knows only a name of the one in tls.secret.
+How Prometheus reaches `pods`, which is routers or sidecars. It dials the address of a pod, so it must expect a name of
+the certificate. Beside tls.secret, a sidecar's certificate needs that address, because the routers dial it too.
 */}}
 {{- define "conveyor.scrapeTls" }}
 {{- $root := .root }}
 {{- $tls := include "conveyor.tls" $root }}
-{{- $name := ternary "conveyor-sidecar" "conveyor" .isSidecar }}
-{{- $authority := dict }}
+{{- $isSidecar := eq .pods "sidecars" }}
+{{- $given := get ($root.Values.podMonitor.tlsConfig | default dict) .pods | default dict }}
+{{- $config := dict "serverName" (ternary "conveyor-sidecar" "conveyor" $isSidecar) }}
 {{- if eq $tls "folder" }}
-  {{- $authority = dict "name" $root.Values.access.secret "key" "ca.pem" }}
+  {{- $_ := set $config "ca" (dict "secret" (dict "name" $root.Values.access.secret "key" "ca.pem")) }}
 {{- else if eq $tls "generated" }}
-  {{- $authority = dict "name" (include "conveyor.certificatesSecret" $root) "key" "ca.crt" }}
-{{- else if and (eq $tls "secret") (not .isSidecar) }}
-  {{- $authority = dict "name" $root.Values.tls.secret "key" "ca.crt" }}
-  {{- $name = printf "%s-clients.%s.svc" (include "conveyor.name" $root) $root.Release.Namespace }}
+  {{- $_ := set $config "ca" (dict "secret" (dict "name" (include "conveyor.certificatesSecret" $root) "key" "ca.crt")) }}
+{{- else if eq $tls "secret" }}
+  {{- $config = dict "ca" (dict "secret" (dict "name" $root.Values.tls.secret "key" "ca.crt")) }}
+  {{- if not $isSidecar }}
+    {{- $_ := set $config "serverName" (printf "%s-clients.%s.svc" (include "conveyor.name" $root) $root.Release.Namespace) }}
+  {{- end }}
+{{- else if and (eq $tls "own") (not $given) }}
+  {{- fail (printf "podMonitor cannot verify a certificate from CONVEYOR_TLS_CERT: set podMonitor.tlsConfig.%s, such as { serverName: NAME, ca: { secret: { name: SECRET, key: ca.crt } } }" .pods) }}
 {{- end }}
 scheme: {{ ternary "http" "https" (eq $tls "disabled") }}
-{{- if $authority }}
-tlsConfig:
-  serverName: {{ $name }}
-  ca: { secret: {{ toJson $authority }} }
-{{- else if ne $tls "disabled" }}
-tlsConfig: { insecureSkipVerify: true }
+{{- if ne $tls "disabled" }}
+tlsConfig: {{ toJson ($given | default $config) }}
 {{- end }}
 {{- end }}

@@ -12,7 +12,7 @@ spec:
   podMetricsEndpoints:
     - port: http
       relabelings: [{ targetLabel: job, replacement: conveyor }] # the job of alerts.yaml
-      {{- include "conveyor.scrapeTls" (dict "root" . "isSidecar" false) | trim | nindent 6 }}
+      {{- include "conveyor.scrapeTls" (dict "root" . "pods" "routers") | trim | nindent 6 }}
       {{- if $needsToken }}
       authorization:
         credentials: { name: {{ quote $secret }}, key: viewer }
@@ -28,7 +28,7 @@ spec:
   podMetricsEndpoints:
     - port: sidecar-http
       relabelings: [{ targetLabel: job, replacement: conveyor-sidecars }] # alerts.yaml takes the job "conveyor" for routers
-      {{- include "conveyor.scrapeTls" (dict "root" . "isSidecar" true) | trim | nindent 6 }}
+      {{- include "conveyor.scrapeTls" (dict "root" . "pods" "sidecars") | trim | nindent 6 }}
       {{- if $needsToken }}
       authorization:
         credentials: { name: {{ quote $secret }}, key: viewer }
