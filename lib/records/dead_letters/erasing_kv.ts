@@ -8,8 +8,10 @@
  *         The draft gets c, and takes the name of the file.
  *
  * If a had been deleted after its copy, the draft would have its bytes, and a further erasure would follow.
+ * After a long copy, the next one waits longer. So a slow replay of a large store spends little of its time on copies.
  * Each commit notes whether an erasure is due, so the next start makes up for a kill.
  */
+import type { Clock } from "../../base/clock.ts";
 import { invariant } from "../../base/invariant.ts";
 import { log } from "../../base/log.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
@@ -25,7 +27,9 @@ import {
   letterCopyBytesAtOnce,
   letterCopyFreeBytes,
   letterCopyValuesMax,
+  letterErasedWithinMs,
   letterErasureDelayMs,
+  letterErasureRestFactor,
   letterKeyBytes,
 } from "../limits.ts";
 import { encodeNote, type LetterNote, noteKey } from "./letter_note.ts";
@@ -37,6 +41,7 @@ export interface LetterWrite extends KvWrite {
 
 export interface ErasingKvParts {
   readonly kv: MarkedKv;
+  readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** The identity record. Each commit writes it again, so that its versionstamp is the latest one. */
   readonly identity: Uint8Array;
@@ -70,6 +75,8 @@ export class ErasingKv {
   #copy: Copy | undefined;
   #erasing: Promise<void> | undefined;
   #cancelTimer: (() => void) | undefined;
+  /** No timer starts an erasure before this time. */
+  #restUntilMs = 0;
   #isClosing = false;
   /** True until the new file is open. Meanwhile a read waits for its turn. */
   #isReplacing = false;
@@ -118,13 +125,18 @@ export class ErasingKv {
   /** Removes the bytes of all that was deleted before this call. A failure is logged, and repeated later. */
   async erase(): Promise<void> {
     await this.#erasing;
-    if (this.#parts.note.isErased) return;
+    const { note, clock } = this.#parts, startMs = clock.monotonicMs();
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    if (note.isErased) return;
     await (this.#erasing ??= this.#rewrite().catch((error) => {
       log.warn(
         "Cannot erase deleted dead letters from letters.kv, trying again later",
         { error },
       );
     }).finally(() => {
+      const endMs = clock.monotonicMs();
+      this.#restUntilMs = endMs + restMsAfter(endMs - startMs);
       this.#erasing = undefined;
       this.#eraseLater();
     }));
@@ -133,7 +145,6 @@ export class ErasingKv {
   /** No commit may be running. */
   async close(): Promise<void> {
     this.#isClosing = true;
-    this.#cancelTimer?.();
     await this.erase();
     await this.#lastTurn;
     this.#parts.kv.close();
@@ -147,12 +158,11 @@ export class ErasingKv {
   }
 
   #eraseLater(): void {
-    const { note, scheduler } = this.#parts;
+    const { note, clock, scheduler } = this.#parts;
     if (note.isErased || this.#isClosing || this.#erasing) return;
-    this.#cancelTimer ??= scheduler.after(letterErasureDelayMs, () => {
-      this.#cancelTimer = undefined;
-      void this.erase();
-    });
+    const restMs = this.#restUntilMs - clock.monotonicMs();
+    const delayMs = Math.max(letterErasureDelayMs, restMs);
+    this.#cancelTimer ??= scheduler.after(delayMs, () => void this.erase());
   }
 
   async #rewrite(): Promise<void> {
@@ -257,4 +267,12 @@ async function commitTo(
   } catch (error) {
     throw writeFailed("the dead letters", error);
   }
+}
+
+/** A deletion at the start of a copy waits for that copy, the rest, and the next copy, which may take twice as long. */
+function restMsAfter(copyMs: number): number {
+  return Math.min(
+    letterErasureRestFactor * copyMs,
+    letterErasedWithinMs - 3 * copyMs,
+  );
 }

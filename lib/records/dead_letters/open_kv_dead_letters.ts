@@ -31,7 +31,11 @@ import {
   usable,
 } from "../../metadata/store/kv_file.ts";
 import { EndedLetters } from "./ended_letters.ts";
-import { ErasingKv, type LetterWrite } from "./erasing_kv.ts";
+import {
+  ErasingKv,
+  type ErasingKvParts,
+  type LetterWrite,
+} from "./erasing_kv.ts";
 import type { LetterAges } from "./letter_lifetime.ts";
 import { type LetterNote, readNote } from "./letter_note.ts";
 import { SpareShelf } from "./spare_shelf.ts";
@@ -115,8 +119,9 @@ export async function openKvDeadLetters(
       kv = await openKvFile(where);
     }
     const scheduler = options.scheduler ?? systemScheduler;
+    const time = { clock: options.clock ?? systemClock, scheduler };
     const index = new LetterIndex(options.ageOf);
-    const found = await recover(kv, place, identity, index, scheduler);
+    const found = await recover(kv, place, identity, index, time);
     return new KvDeadLetters({
       ...found,
       index,
@@ -125,8 +130,7 @@ export async function openKvDeadLetters(
       ids: new LetterIds(identity.nodeId, found.lastId),
       bounds,
       sinks: options.sinks,
-      clock: options.clock ?? systemClock,
-      scheduler,
+      ...time,
     });
   } catch (error) {
     kv.close();
@@ -164,6 +168,8 @@ interface Intent {
   readonly parts: number;
 }
 
+type Time = Pick<ErasingKvParts, "clock" | "scheduler">;
+
 /** The contents of a KV. */
 interface FoundLetters {
   readonly storeId: string;
@@ -180,7 +186,7 @@ async function recover(
   place: string,
   identity: NodeIdentity,
   index: LetterIndex,
-  scheduler: Scheduler,
+  time: Time,
 ): Promise<FoundLetters> {
   let at = "its identity";
   try {
@@ -211,7 +217,7 @@ async function recover(
     note.generation = generation + 1;
     index.nextGeneration = note.generation;
     const claimed = { ...identity, incarnation, storeId };
-    const own = claim(kv, claimed, note, scheduler);
+    const own = claim(kv, claimed, note, time);
     const writer = new LetterWriter(own), shelf = new SpareShelf(own, writer);
     at = "a spare";
     const leftovers = await shelf.load((prefix) => readAll(kv, prefix));
@@ -265,13 +271,13 @@ function claim(
   kv: MarkedKv,
   owner: Omit<IdentityRecord, "format">,
   note: LetterNote,
-  scheduler: Scheduler,
+  time: Time,
 ): ErasingKv {
   const { storeId, incarnation } = owner;
   return new ErasingKv({
     kv,
     note,
-    scheduler,
+    ...time,
     identity: encodeIdentity({ ...owner, format: storeFormat }),
     committed: (stamp) => kv.mark.write({ storeId, incarnation, stamp }),
   });

@@ -72,6 +72,39 @@ for (const [name, remove] of Object.entries(deletions)) {
     }));
 }
 
+Deno.test("a long erasure delays the next one within the minute, but none after a quiet time", () =>
+  inFolder(async (folder) => {
+    const time = new ManualTime(), parts = { clock: time, scheduler: time };
+    await using letters = await openLetters(folder, parts);
+    const discard = async () => {
+      await fill(letters);
+      await letters.discard({ pipelineId: "gone" });
+    };
+    const eraseSlowly = async (copyMs: number) => {
+      await discard();
+      const erasing = letters.erase();
+      await Promise.resolve();
+      await Promise.all([time.sleep(copyMs), erasing]);
+    };
+    const isErased = () => filesWith(folder, marker).length === 0;
+
+    for (const [copyMs, restMs] of [[5_000, 40_000], [10_000, 30_000]]) {
+      await eraseSlowly(copyMs);
+      await discard();
+      const { waiting } = time;
+      await time.advance(restMs - 1);
+      assertEquals([time.waiting, isErased()], [waiting, false]);
+      await time.advance(1);
+      await until(isErased);
+    }
+
+    await eraseSlowly(5_000);
+    await time.advance(40_000);
+    await discard();
+    await time.advance(letterErasureDelayMs);
+    await until(isErased);
+  }));
+
 Deno.test("an expiry and a failed replay leave no bytes of the old record", () =>
   inFolder(async (folder) => {
     const time = new ManualTime();
