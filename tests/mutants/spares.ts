@@ -144,4 +144,14 @@ export const spareMutants: readonly Mutant[] = [
       "session.mustCall = false",
     ],
   ),
+  mutant(
+    "a replay begins although no holder answers",
+    spares,
+    "replay sends nothing",
+    [
+      `${store}letter_replay.ts`,
+      "await this.#confirmDeletions();\n    try {",
+      "try {",
+    ],
+  ),
 ];

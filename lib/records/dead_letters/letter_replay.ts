@@ -33,10 +33,12 @@ import { portions } from "./letter_reader.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
 
 /** The store of the dead letters. */
-export type ReplayedLetters = Pick<
-  KvDeadLetters,
-  "hold" | "lastId" | "read" | "release" | "replace" | "settle" | "slices"
->;
+export type ReplayedLetters =
+  & Pick<
+    KvDeadLetters,
+    "hold" | "lastId" | "read" | "release" | "replace" | "settle" | "slices"
+  >
+  & Partial<Pick<KvDeadLetters, "cluster">>;
 
 /** The flow that replays them. */
 export type ReplayPort = Pick<Flow, "replayFirst">;
@@ -114,6 +116,7 @@ export class LetterReplay {
     const { lastId } = letters;
     const missing = new Set(filter.ids);
     const wave: Read[][] = [];
+    await this.#confirmDeletions();
     try {
       for await (const slice of letters.slices(filter)) {
         for (const { id } of slice) missing.delete(id);
@@ -123,6 +126,7 @@ export class LetterReplay {
           if (!this.#fills(1)) continue;
           await this.#begin(wave);
           while (this.#fills(0.5)) yield* await this.#next();
+          await this.#confirmDeletions();
         }
       }
     } finally {
@@ -131,6 +135,7 @@ export class LetterReplay {
     while (this.#inFlight > 0 || this.#results.length > 0) {
       yield* await this.#next();
     }
+    await this.#confirmDeletions();
     if (this.#failed) throw this.#failed.reason;
     for (const deadLetterId of missing) {
       yield { deadLetterId, status: ReplayStatus.NotFound };
@@ -139,6 +144,14 @@ export class LetterReplay {
 
   get #isOver(): boolean {
     return this.#signal.aborted || this.#failed !== undefined;
+  }
+
+  /** Ends the call if spares stay. The loss of this disk would bring their dead letters back, for a second replay. */
+  async #confirmDeletions(): Promise<void> {
+    if (this.#isOver) return;
+    await this.#parts.letters.cluster?.confirmDeletions().catch((reason) => {
+      this.#failed ??= { reason };
+    });
   }
 
   /** True if the held dead letters take this share of their limit. */

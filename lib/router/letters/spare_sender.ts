@@ -64,7 +64,7 @@ export class SpareSender {
     if (!this.#isCurrent) await this.flush();
   }
 
-  /** A replay or an expiry does not fail for want of a holder. A later round deletes the spares. */
+  /** Never fails, because the dead letters are gone already. A later round deletes the spares. */
   async flushDeletions(): Promise<void> {
     if (this.#isUnspared || this.#standing.kind === "failing") return;
     await this.flush().catch(() => {});
@@ -78,7 +78,7 @@ export class SpareSender {
     await this.flush().catch((cause) => {
       throw new ConveyorError(
         Code.Unavailable,
-        `Cannot discard dead letters while their spares stay: ${
+        `Cannot discard or replay dead letters while their spares stay: ${
           messageOf(cause)
         }`,
         { cause },

@@ -6,6 +6,8 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { cpSync, rmSync } from "node:fs";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { firstSidecarNumber } from "../../../../lib/records/dead_letters/letter_id.ts";
+import { LetterReplay } from "../../../../lib/records/dead_letters/letter_replay.ts";
+import { systemScheduler } from "../../../../lib/base/scheduler.ts";
 import {
   filesWith,
   letter,
@@ -184,6 +186,39 @@ worldTest(
     await letters.settle(letters.lastId);
     await world.remove(one);
     assertEquals(await healed(world), [1]);
+  },
+);
+
+worldTest(
+  "a replay sends nothing while no holder answers, and fails if the holder goes meanwhile",
+  async (world, [one]) => {
+    await put(one, 1, 2);
+    const sent: string[] = [];
+    const replay = (stageId: string) =>
+      Array.fromAsync(new LetterReplay(
+        {
+          letters: one.run!.letters,
+          scheduler: systemScheduler,
+          flow: {
+            replayFirst: (replays) =>
+              replays.map(() => {
+                sent.push(stageId);
+                return Promise.resolve({ kind: "settled" });
+              }),
+          },
+        },
+        false,
+        new AbortController().signal,
+      ).run({ stageId }));
+    world.fails = () => true;
+    await assertRejects(() => replay("1"), Error, "their spares stay");
+    assertEquals([sent, await marks(one.run!.letters)], [[], [1, 2]]);
+    world.fails = () => sent.length > 0;
+    await assertRejects(() => replay("1"), Error, "their spares stay");
+    world.fails = () => false;
+    await replay("1");
+    await world.remove(one);
+    assertEquals([sent, await healed(world)], [["1"], [2]]);
   },
 );
 
