@@ -79,6 +79,9 @@ export async function startNode(
   });
   started.add(node).failed.then(fail);
   met.isRemoved = (id) => node.metadata.isRemoved(id);
+  if (guard.asksForOwner) {
+    gate!.owned = { hasLeader: () => node.metadata.leader !== undefined };
+  }
   const histories = new OtherHistories(systemClock);
   gate!.onOtherHistory = (what, nodeId) => {
     if (!node.metadata.isRemoved(nodeId ?? 0)) histories.note(what);

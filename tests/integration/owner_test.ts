@@ -21,6 +21,12 @@ import {
 import { TailClient } from "../../clients/tail_client.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { ownerKey } from "../../lib/base/metadata_keys.ts";
+import {
+  helloFrame,
+  readFrame,
+} from "../../lib/metadata/consensus/raft_frame.ts";
+import type { Hello } from "../../lib/metadata/consensus/transport.ts";
+import { commandLevel } from "../../lib/metadata/state/command_levels.ts";
 import { ownerTrailer } from "../../lib/net/access/owner_file.ts";
 import { newRouterSecret } from "../../lib/net/access/router_secret.ts";
 import { Channel } from "../../lib/net/channel.ts";
@@ -32,10 +38,13 @@ import {
   foundingService,
   lettersService,
   placementService,
+  raftService,
   recordTailService,
   sidecarDataService,
+  sparesService,
 } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
+import { helloOf } from "../fixtures/consensus/raft_stream.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
@@ -87,6 +96,7 @@ async function startSite(size = 1, settings: RouterSettings = {}) {
   return {
     folder,
     routers,
+    rafts,
     url,
     origin: `http://${http}`,
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
@@ -163,6 +173,9 @@ for (const size of [1, 2]) {
         const method of [
           clusterService.methods.propose,
           clusterService.methods.addNode,
+          clusterService.methods.removeNode,
+          clusterService.methods.transferLeadership,
+          sparesService.methods.keepSpares,
           runStep,
           checkStages,
           callStage,
@@ -184,6 +197,41 @@ for (const size of [1, 2]) {
     }
   });
 }
+
+test("a whole cluster takes no Raft stream of a caller without a member's secret", async () => {
+  await using site = await startSite(2);
+  await using first = await connect(`http://${site.rafts[0]}`);
+  await using second = await connect(`http://${site.rafts[1]}`);
+  const status = async (channel: Channel) =>
+    (await channel.unary(clusterService.methods.status, {})).message;
+  const { clusterId, nodes } = await status(first);
+  const member = (at: number) =>
+    helloOf(1e9, {
+      clusterId,
+      nodeId: at + 1,
+      storeId: nodes[at].storeId,
+      level: commandLevel,
+    });
+  // An admitted stream ends with its only frame, without an error.
+  const send = (channel: Channel, hello: Hello, timeoutMs = 60_000) =>
+    channel.stream(raftService.methods.exchange, onlyItem(helloFrame(hello)), {
+      timeoutMs,
+    });
+  const refused = (hello: Hello, code: Code, timeoutMs?: number) =>
+    rejection(Array.fromAsync(send(first, hello, timeoutMs)), code);
+
+  const address = `http://127.0.0.1:${freePorts(1)[0]}`;
+  const newcomer = { ...member(1), nodeId: 9, address, memberAt: 1e9 };
+  await refused(newcomer, Code.NotFound);
+  const recovered = { ...newcomer, clusterId: `${clusterId}+1` };
+  await refused(recovered, Code.PermissionDenied);
+  for await (const frame of send(second, member(0))) {
+    const copied = { ...readFrame(frame).hello!, stream: 1e9 };
+    await refused(copied, Code.DeadlineExceeded, 1_000);
+    break;
+  }
+  await site.routers[1].apply(chainOf("on", [{ source: "on" }, { sink: "s" }]));
+});
 
 test("a router joins the founders only if it can read the owner's token", async () => {
   const folder = Deno.makeTempDirSync();
@@ -208,6 +256,16 @@ test("a router joins the founders only if it can read the owner's token", async 
   const call = channel.unary(foundingService.methods.join, request, tokenless);
   await rejection(call, Code.PermissionDenied);
   await start(further);
+
+  // A founder needs no token, but a running one keeps its place.
+  const { greet, join } = foundingService.methods;
+  const { run } = (await channel.unary(greet, {})).message;
+  const again = { address: `http://${founder}`, run, level: commandLevel };
+  const { message } = await rejection(
+    channel.unary(join, again, { ...tokenless, retry: { maxAttempts: 1 } }),
+    Code.Aborted,
+  );
+  assertStringIncludes(message, "node 1 answers at this address");
 });
 
 test("the grants of the flags need no token, and the others do", async () => {

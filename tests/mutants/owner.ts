@@ -36,6 +36,21 @@ export const ownerMutants: readonly Mutant[] = [
     from: "if (!isFounder)",
     to: 'if (need !== "for further routers")',
   }),
+  ofOwner("a Raft stream needs no secret", "no Raft stream", {
+    file: "lib/metadata/consensus/peer_runs.ts",
+    from: " && (secretDigest ?? expected) === expected",
+    to: "",
+  }),
+  ofOwner("any caller passes for a new member", "no Raft stream", {
+    file: "lib/router/start_node.ts",
+    from: "node.metadata.leader !== undefined",
+    to: "false",
+  }),
+  ofOwner("any caller pushes a founder out", "joins the founders", {
+    file: "lib/router/members/steward.ts",
+    from: "if (there.nodeId !== request.nodeId) {",
+    to: "if (false) {",
+  }),
   ofOwner("a sidecar sets a record aside for each caller", "lend no rights", {
     file: "lib/router/handlers/data_plane_handler.ts",
     from: "this.#parts.pod?.requireRouter?.(call);",

@@ -70,6 +70,8 @@ export class PeerGate {
   onOtherHistory: ((what: string, nodeId?: number) => void) | undefined;
   /** True while the peer has a stream of this node open at its address. */
   isConnected: (nodeId: number) => boolean = () => false;
+  /** Set if only the router's owner may use it, and no token says who calls. */
+  owned: { readonly hasLeader: () => boolean } | undefined;
   #streams = 0;
   #closed = false;
 
@@ -139,6 +141,15 @@ export class PeerGate {
     } else if (history === "other") {
       this.onOtherHistory?.(`${url} belongs to another cluster`);
     }
+  }
+
+  /**
+   * The Hello of a caller, as far as it counts. Any user of the machine can copy the Hello of a member, but not its
+   * secret. `secretDigest` is that of the caller's bearer token.
+   */
+  heed(hello: Hello, secretDigest: string): Hello {
+    if (!this.owned) return hello;
+    return { ...hello, secretDigest, ...this.#needsNoNews && { memberAt: 0 } };
   }
 
   /**
@@ -218,6 +229,15 @@ export class PeerGate {
     this.#admissions.clear();
   }
 
+  /**
+   * No secret proves the news of a new member, a new address or a recovery. While all members answer, none has been
+   * recovered, and the leader's log brings the other news.
+   */
+  get #needsNoNews(): boolean {
+    return !!this.owned?.hasLeader() &&
+      this.runs.dialled.every(this.isConnected);
+  }
+
   #check(hello: Hello, calledAt = ""): void {
     const { version, clusterId, nodeId, storeId } = hello;
     const own = this.#port.nodeInfo();
@@ -272,7 +292,10 @@ export class PeerGate {
       );
     }
     // The recovery of a copy may be a drill, so it only raises the alert.
-    if (replaces(clusterId, own.clusterId) && !this.#originalRuns(hello, own)) {
+    if (
+      replaces(clusterId, own.clusterId) && !this.#originalRuns(hello, own) &&
+      !this.#needsNoNews
+    ) {
       this.onReplaced?.();
       return refused(Code.Unavailable, "this node is stopping");
     }

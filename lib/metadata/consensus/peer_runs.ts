@@ -12,6 +12,10 @@ export class PeerRuns {
   #runs = new Map<number, Answer | undefined>();
   readonly #waiting = new Set<() => void>();
 
+  get dialled(): readonly number[] {
+    return [...this.#runs.keys()];
+  }
+
   /** Replaces the peers that this node dials. */
   setDialled(nodeIds: Iterable<number>): void {
     this.#runs = new Map(Array.from(nodeIds, (id) => [id, this.#runs.get(id)]));
@@ -25,10 +29,12 @@ export class PeerRuns {
     this.#wake();
   }
 
-  /** A node that is not dialled has no address to compare. */
-  isBelieved(hello: Hello): boolean {
-    return !this.#runs.has(hello.nodeId) ||
-      this.#runs.get(hello.nodeId)?.run === hello.run;
+  /** A node that is not dialled has no address to compare. Secrets are compared if both Hellos have one. */
+  isBelieved({ nodeId, run, secretDigest }: Hello): boolean {
+    if (!this.#runs.has(nodeId)) return true;
+    const answer = this.#runs.get(nodeId);
+    const expected = answer?.secretDigest ?? secretDigest;
+    return answer?.run === run && (secretDigest ?? expected) === expected;
   }
 
   /** True if a member has answered with this digest. Undefined asks for a member that has answered with none. */

@@ -91,7 +91,7 @@ export interface Hello extends NodeIdentity {
   readonly run: number;
   /** The terms of its committed entries. */
   readonly timeline: Timeline;
-  /** The digest of the secret in router_secret.ts. Only an answer has it, and only if its sender has no tokens. */
+  /** The digest of the secret in router_secret.ts. An answer has it if its sender has no tokens. A caller gets it from `PeerGate.heed`. */
   readonly secretDigest?: string;
 }
 

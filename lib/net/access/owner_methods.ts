@@ -7,7 +7,7 @@
  * - `for default grants`: its request has pipelines, whose stages may use what only the owner has.
  * - `for secrets`: its answer has pipelines or errors. Without the token, their secrets and the words of services are hidden.
  * - `for errors`: it serves other routers, and its answer has errors. Any other caller gets them without their words.
- * - `for routers`: it serves other routers, and can store or run any connector, or add a member.
+ * - `for routers`: it serves other routers, and can store or run any connector, or change the members.
  * - `for further routers`: as before, but a router at the address of a founder needs no token.
  */
 export type OwnerNeed =
@@ -60,7 +60,12 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
   },
   "for errors": { "conveyor.sidecar.SidecarDataPlane": ["GetActivity"] },
   "for routers": {
-    "conveyor.cluster.ClusterService": ["Propose", "AddNode"],
+    "conveyor.cluster.ClusterService": [
+      "Propose",
+      "AddNode",
+      "RemoveNode",
+      "TransferLeadership",
+    ],
     "conveyor.cluster.StagePlacement": [
       "CheckStages",
       "FindSharers",

@@ -16,6 +16,8 @@ import type {
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { isForwarded } from "../../metadata/raft/message.ts";
 import type { Message } from "../../metadata/raft/types.ts";
+import { bearerOf } from "../../net/access/access.ts";
+import { digestOf } from "../../net/access/owner_file.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type {
   RaftFrame,
@@ -47,8 +49,9 @@ export class RaftHandler implements Handlers<RaftTransportMethods> {
     let from = hostOf(context);
     let admission: Admission | undefined;
     try {
-      const { hello, messages } = readFrame(await first(reading));
-      if (!hello || messages.length > 0) throw notAHello("messages");
+      const { hello: sent, messages } = readFrame(await first(reading));
+      if (!sent || messages.length > 0) throw notAHello("messages");
+      const hello = this.#heed(sent, context);
       from = nameOf(hello);
       admission = this.#gate.admitIfBelieved(hello, "messages", context.host);
       this.#refusals.forget(from);
@@ -81,7 +84,7 @@ export class RaftHandler implements Handlers<RaftTransportMethods> {
     try {
       const header = readSnapshotFrame(await first(reading));
       if (header.kind !== "header") throw notAHello("a chunk");
-      const { hello, message } = header;
+      const { message } = header, hello = this.#heed(header.hello, context);
       from = nameOf(hello);
       admission = this.#gate.admitIfBelieved(hello, "snapshot") ??
         await this.#gate.admitLater(hello, "snapshot", context.signal);
@@ -97,6 +100,10 @@ export class RaftHandler implements Handlers<RaftTransportMethods> {
   /** Ends the streams of all peers and refuses new ones, so that the server can close. */
   close(): void {
     this.#gate.close();
+  }
+
+  #heed(hello: Hello, { metadata }: CallContext): Hello {
+    return this.#gate.heed(hello, digestOf(bearerOf(metadata)));
   }
 
   async #receive(

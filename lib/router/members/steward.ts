@@ -103,6 +103,9 @@ export class Steward {
     if (there.run !== run) {
       throw refusal(address, "another router answers at this address");
     }
+    if (there.nodeId !== request.nodeId) {
+      throw refusal(address, `node ${there.nodeId} answers at this address`);
+    }
     await this.#refuseCopy(nodeId, address, there);
     await this.#asLeader(signal, async () => {
       if (nodeId > 0) await this.#move(nodeId, address, signal);

@@ -7,9 +7,9 @@ import { servedPaths } from "../../../fixtures/net/role_tokens.ts";
 const open = [
   /\/(Delete|Enable|Disable)Pipeline$/,
   /\/(ResetSource\w+|SkipRefusedRecords|AcceptGaps|Recopy|Trigger)$/,
-  /\/(ReadIndex|RenewLeases|PromoteLearner|RemoveNode|TransferLeadership)$/,
+  /\/(ReadIndex|RenewLeases|PromoteLearner)$/,
   /\/(GetGroupCalls|GetPendingRecords)$/,
-  // Only a router of a cluster serves these.
+  // These have their own checks of the caller.
   /\.(Founding|RaftTransport)\//,
 ];
 
