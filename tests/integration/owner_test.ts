@@ -129,7 +129,8 @@ testOrSkip(
     const closed = [
       "letters list",
       "letters discard --pipeline payroll --yes",
-      "tail payroll/s0",
+      // A tail that is let in never ends, unless the router then refuses its condition.
+      "tail payroll/s0 --where (",
       "backup create b",
       "dashboard",
       "nodes add 2 http://127.0.0.1:1",
