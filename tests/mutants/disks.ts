@@ -64,7 +64,7 @@ export const diskMutants: readonly Mutant[] = [
   ...caughtBy(pods, "clones", [
     "a clone is believed",
     `${consensus}/peer_runs`,
-    "this.#runs.get(hello.nodeId)?.run === hello.run",
+    "answer?.run === run && (secretDigest ?? expected) === expected",
     "true",
   ], [
     "a member that runs is moved",
