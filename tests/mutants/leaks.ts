@@ -144,7 +144,7 @@ export const leakMutants: readonly Mutant[] = [{
   filter: "records its headers",
   edits: [{
     file: "lib/router/dashboard/places.ts",
-    from: "this.#call(sidecar, getActivity, {})",
+    from: "this.#call(sidecarCallee(this.#parts, sidecar), getActivity, {})",
     to: "this.#call(sidecar.endpoint, getActivity, {})",
   }],
 }, {
