@@ -3,6 +3,7 @@
  * run has named the column. Method: seeded tables and chains. The first and the last database are of one kind, and
  * its own client makes the table and asks the queries. `-- COUNT` runs more chains.
  */
+import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals } from "@std/assert";
 import { unscaledOf } from "../../../lib/formats/typed_values.ts";
@@ -30,6 +31,8 @@ const stations = [...engines, ...files, "bucket"] as const;
 const lostInText = /^c_(moment|clock|doc|bytes)_$/;
 /** SQLite has no decimals, and a file of text does not say that it had some. */
 const decimals = /^c_(money|wide)_$/;
+/** A warning excuses only a type that some station lacks, or a text in CSV, which has no types. */
+const notEverywhere = /^c_(money|wide|moment|instant|clock|doc|bytes|padded)_$/;
 const addresses = {
   postgres: '"$PG_URL"',
   mysql: '"$MYSQL_URL"',
@@ -73,18 +76,10 @@ testOrSkip(
     };
     await assertExactSums(folder, clients.mysql);
     const faults: string[] = [];
-    let columns = 0, changed = 0;
     for (let seed = firstSeed; seed < firstSeed + chains; seed++) {
-      const found = await followChain(seed, folder, clients);
-      faults.push(...found.silent);
-      columns += found.columns;
-      changed += found.changed;
+      faults.push(...await followChain(seed, folder, clients));
     }
     assertEquals(faults, []);
-    assert(
-      changed < columns / 3,
-      `Warnings excuse too much: ${changed} of ${columns} columns have changed`,
-    );
   },
 );
 
@@ -148,8 +143,7 @@ async function followChain(
       } from t${seed}_${n}`,
     )
       .then(
-        (row) =>
-          JSON.stringify(row.map(column.isFloat ? Number : withoutZeros)),
+        (row) => JSON.stringify(row.map(answerOf(column))),
         String,
       );
   const values = async (n: number, { name, values }: DrawnColumn) => {
@@ -159,17 +153,19 @@ async function followChain(
         asText(home, name)
       } from t${seed}_${n} where id = ${id}) as a${id}`;
     });
-    return (await client(`select ${cells}`)).map(withoutSpelling);
+    return (await client(`select ${cells}`))
+      .map(name === "c_bytes_" ? asHex : withoutSpelling);
   };
-  const silent: string[] = [];
-  let changed = 0;
+  const faults: string[] = [];
+  const meetsCsv = places.some(({ to }) => to.endsWith(".csv"));
   for (const column of columns) {
     const first = await answers(0, column),
       last = await answers(lines.length, column);
     assert(first.startsWith("["), first);
     if (first === last) continue;
-    changed++;
-    if (said.includes(column.name)) continue;
+    const mayChange = notEverywhere.test(column.name) ||
+      meetsCsv && column.type.startsWith("text");
+    if (mayChange && said.includes(column.name)) continue;
     const textAt = places.findIndex(({ to }) => /\.(csv|jsonl)$/.test(to));
     const meetsSqlite = places.slice(textAt).some(({ to }) =>
       to.startsWith(addresses.sqlite)
@@ -184,17 +180,31 @@ async function followChain(
       );
       continue;
     }
-    silent.push(
+    faults.push(
       `seed ${seed}, ${home} via ${
         places.slice(1, -1).map(({ to }) => to)
       }: ${column.name} gave ${first}, then ${last}`,
     );
   }
-  return { silent, changed, columns: columns.length };
+  return faults;
 }
 
 function asText(engine: Engine, expression: string): string {
   return `cast(${expression} as ${engine === "mysql" ? "char" : "text"})`;
+}
+
+/** Leaves out how a number is spelled. */
+function answerOf({ name, isFloat }: DrawnColumn): (value: unknown) => unknown {
+  if (isFloat) return Number;
+  if (!decimals.test(name)) return withoutZeros;
+  return (value) => `${unscaledOf(`${value}`, 10) ?? withoutZeros(value)}`;
+}
+
+/** A file of text has bytes as PostgreSQL writes them, or in Base64. */
+function asHex(value: unknown): unknown {
+  return typeof value === "string" && !value.startsWith("\\x")
+    ? `\\x${Buffer.from(value, "base64").toString("hex")}`
+    : value;
 }
 
 /** The zeros at the end of a fraction belong to the type of a column, and are no part of an answer. */
