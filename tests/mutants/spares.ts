@@ -44,6 +44,26 @@ export const spareMutants: readonly Mutant[] = [
       'return "none";',
     ],
   ),
+  mutant(
+    "the holder learns the generation of a replacement too late",
+    spares,
+    "no second copy",
+    [
+      `${store}kv_dead_letters.ts`,
+      "await this.cluster?.beforeReplace();",
+      "",
+    ],
+  ),
+  mutant(
+    "only the last call of several says which spares are whole",
+    spares,
+    "no second copy",
+    [
+      `${router}spare_session.ts`,
+      "calls[at + 1]?.[0]?.generation ?? end",
+      "calls[at + 1] ? 0 : end",
+    ],
+  ),
   mutant("an emptied holder reports no gap", spares, "the loss is a gap", [
     `${router}spare_rules.ts`,
     ': "report loss";',

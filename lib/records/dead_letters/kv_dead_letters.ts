@@ -67,6 +67,8 @@ export interface KvDeadLettersParts extends LetterIntakeParts {
 export interface LetterCluster {
   /** Rejects if new dead letters would get no spares. They are then not stored. */
   beforeKeep(): Promise<void>;
+  /** Resolves when the holder of the spares knows the next generation. Otherwise the dead letter is not replaced. */
+  beforeReplace(): Promise<void>;
   /** Gets the pipelines of stored dead letters. Their `put` waits for it, and fails with it. */
   afterKeep(pipelineIds: ReadonlySet<string>): Promise<void>;
   /** A deletion waits for it. */
@@ -255,7 +257,12 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   /** Overwrites a held dead letter with the first failed part of its replay. All other parts must be settled. */
   async replace(id: string): Promise<void> {
     const replacement = this.#intake.replacements.get(id);
-    if (replacement) await this.#keep([replacement], undefined);
+    if (!replacement) return;
+    checkOpen(this.#closing !== undefined);
+    // A store that returns tells by the generation what was adopted. The old spare stands for the new generation too.
+    await this.#intake.number(replacement);
+    await this.cluster?.beforeReplace();
+    await this.#keep([replacement], undefined);
   }
 
   /** Releases a held dead letter. */

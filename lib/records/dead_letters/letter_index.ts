@@ -58,7 +58,7 @@ export class LetterIndex {
   readonly #ageOf: LetterAges;
   /** Gets the id of each dead letter that is added, replaced or removed. */
   onChange: ((id: string) => void) | undefined;
-  /** Higher than the generation of each dead letter that it has had. */
+  /** Higher than the generation of each dead letter that it has had, and of each replacement that is about to come. */
   nextGeneration = 1;
 
   constructor(ageOf: LetterAges) {

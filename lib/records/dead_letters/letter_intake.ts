@@ -75,6 +75,15 @@ export class LetterIntake {
     if (this.#room.reserved.of().count > 0) await this.#parts.writer.write([]);
   }
 
+  /** Gives a dead letter its generation before it is stored. Resolves when the next generation of the index is higher. */
+  async number(letter: FailedRecord): Promise<void> {
+    const { index, writer } = this.#parts;
+    const { generation } = this.#placeOf(letter);
+    // The commit stores the counter, and ends after the writes of lower generations.
+    await writer.write([]);
+    index.nextGeneration = Math.max(index.nextGeneration, generation + 1);
+  }
+
   /**
    * Stores as many of the dead letters as there is room for. Resolves with their number, at least
    * one. Without `bounds`, only the limits of the store apply, and it stores all or none.

@@ -84,6 +84,7 @@ export class LetterSpares {
     }
     letters.cluster = {
       beforeKeep: () => sender.requireHolder(),
+      beforeReplace: () => sender.flush(),
       afterKeep: async (pipelineIds) => {
         await sender.flush();
         if (announces) await counts.announce(pipelineIds);

@@ -98,10 +98,12 @@ export class SpareSession {
       const calls = [
         ...inCalls(read.flatMap((each) => each ?? []), callBytesMax),
       ];
-      const parts = calls.pop() ?? [];
-      for (const earlier of calls) await this.#call({ parts: earlier });
-      const below = kept[sent]?.body.generation ?? nextGeneration;
-      await this.#call({ parts, below });
+      const end = kept[sent]?.body.generation ?? nextGeneration;
+      for (const [at, parts] of calls.entries()) {
+        // The holder adopts each whole spare, and an owner that returns drops only those below this generation.
+        const below = calls[at + 1]?.[0]?.generation ?? end;
+        await this.#call({ parts, below });
+      }
     }
     if (this.#below < nextGeneration) {
       await this.#call({ below: nextGeneration });

@@ -366,6 +366,7 @@ letterTest(
     const failed = [letter(1)], told: string[] = [];
     letters.cluster = {
       beforeKeep: () => Promise.resolve(),
+      beforeReplace: () => Promise.resolve(),
       afterDelete: () => Promise.resolve(),
       confirmDeletions: () => Promise.resolve(),
       afterKeep: (ids) =>

@@ -56,6 +56,16 @@ function discard({ run }: SpareRouter, mark: number): Promise<number> {
   return run!.letters.discard({ stageId: `${mark}` });
 }
 
+/** The replay of the last dead letter fails. */
+async function replace({ run }: SpareRouter): Promise<void> {
+  const { letters } = run!, old = await letters.get(letters.lastId);
+  if (!old || !letters.hold(old.id)) return;
+  const again = letter(markOf(old), { stageId: old.stageId, replayOf: old.id });
+  await letters.put([again], unbounded).then(() => letters.replace(old.id))
+    .catch(() => {});
+  letters.release(old.id);
+}
+
 async function healed(world: SpareWorld): Promise<number[]> {
   await world.heal();
   const all = await Promise.all(
@@ -80,6 +90,29 @@ worldTest(
     assertEquals([await healed(world), [...world.gaps]], [[1, 7], []]);
   },
 );
+
+const cutWrites: Record<string, (router: SpareRouter) => Promise<unknown>> = {
+  "a failed replay": replace,
+  "a put of several calls": (router) => put(router, 6, 7).catch(() => {}),
+};
+
+for (const [what, write] of Object.entries(cutWrites)) {
+  for (const steps of [0, 1, 2, 3]) {
+    worldTest(
+      `a disk that returns after the adoption has no second copy, if its router died after ${steps} steps of ${what}`,
+      async (world, [one]) => {
+        await put(one, 1, 2);
+        one.run!.stepsLeft = steps;
+        await write(one);
+        const stored = await marks(one.run!.letters);
+        await world.remove(one);
+        await world.heal();
+        await world.join(one.directory);
+        assertEquals([await healed(world), [...world.gaps]], [stored, []]);
+      },
+    );
+  }
+}
 
 worldTest(
   "a holder that was down adopts nothing that was discarded meanwhile, and erases it",
@@ -286,18 +319,6 @@ for (const seed of testSeeds(4)) {
         if (count > 0) deleted.add(mark);
         if (!await has()) kept.delete(mark);
       };
-      const replace = async ({ run }: SpareRouter) => {
-        const { letters } = run!, old = await letters.get(letters.lastId);
-        if (!old || !letters.hold(old.id)) return;
-        const again = letter(markOf(old), {
-          stageId: old.stageId,
-          replayOf: old.id,
-        });
-        await letters.put([again], unbounded).then(() =>
-          letters.replace(old.id)
-        ).catch(() => {});
-        letters.release(old.id);
-      };
       const restart = async (router: SpareRouter) => {
         router.run!.stepsLeft = Math.floor(random() * 8);
         await Promise.all(world.running.map(store));
@@ -327,8 +348,13 @@ for (const seed of testSeeds(4)) {
         await work(8, [...usual, replace]);
         const lost = pick(world.routers);
         const how = pick(["replaced", "emptied", "returning"]);
+        if (lost.run) {
+          lost.run.stepsLeft = Math.floor(random() * 6);
+          await pick([store, replace])(lost);
+        }
         await (how === "emptied" ? world.kill(lost) : world.remove(lost));
         if (how !== "returning") wipe(lost);
+        else if (random() < 0.5) await world.heal();
         await (how === "emptied"
           ? world.start(lost)
           : world.join(how === "returning" ? lost.directory : undefined));
