@@ -112,6 +112,7 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
       [archive, "full", "1,2"],
       ["({ after }) => after?.state === 'paid'", "default", "2"],
       ["({ after }) => after?.state.startsWith('p')", "default", "2"],
+      ["({ table }) => table === 'public.other'", "default", ""],
       [
         "({ op, after }) => op !== 'delete' && after.state.trim()",
         "default",

@@ -55,9 +55,14 @@ const nextForms: { [_ in Answer]: { [Form in ChangeForm]?: ChangeForm } } = {
   failed: { insert: "filled", key: "filled", filled: "delete" },
 };
 
-/** True if the code guards its use of `after`, and has nothing else that could find a delete. A service has no code. */
+/**
+ * True if the code guards its use of `after` or chooses by `table` alone, and has nothing else that could find a delete.
+ * A service has no code.
+ */
 export function isPlainFilter(code = ""): boolean {
-  return /\bafter(\?\.|\s*&&)/.test(code) &&
+  const choosesTables = /\btable\b/.test(code) &&
+    !/\b(after|delete|fetch)\b/.test(code);
+  return (choosesTables || /\bafter(\?\.|\s*&&)/.test(code)) &&
     !/\b(op|recordType|before)\b|![\w.]*\bafter\b(?!\??\.)|\bafter\s*[!=]=/
       .test(code);
 }

@@ -38,10 +38,17 @@ Deno.test("code that could look for a delete is no plain filter", () => {
     "r.json.after?.agrees ? r : null",
     "after && after.agrees ? r : null",
     "!r.json.after?.agrees ? null : r",
+    "r.json.table === 'public.audit' ? null : r",
   ];
   const others = [
     undefined,
     "const row = r.json.after; if (!row) return null",
+    ...[
+      "op === 'insert'",
+      "r.json.after",
+      "!r.text.includes('delete')",
+      "(await fetch(url, { body: r.text })).ok",
+    ].map((test) => `table === 'public.orders' && ${test} ? r : null`),
     ...[
       "op === 'delete'",
       "r.recordType.endsWith('.delete')",
