@@ -4,7 +4,7 @@ import { serveHttp } from "../../../lib/base/bounded_http.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 /** `/wait` is answered after `go`, `/body` reads the body, and `/stream` never ends its answer. */
-function smallPort() {
+function smallPort(tls?: Deno.TlsCertifiedKeyPem) {
   const cut = new AbortController(), go = Promise.withResolvers<void>();
   const seen: string[] = [], refusals: string[] = [];
   const sockets = new DisposableStack();
@@ -14,7 +14,7 @@ function smallPort() {
     isUrgent: (path: string) => path === "/healthz",
     refused: (reason: string) => void refusals.push(reason),
   };
-  const address = { hostname: "127.0.0.1", port: 0, tls: undefined };
+  const address = { hostname: "127.0.0.1", port: 0, tls };
   const server = serveHttp(
     { ...address, signal: cut.signal, bounds },
     async (request) => {
@@ -88,6 +88,35 @@ Deno.test("an HTTP port closes the connection that is idle longest, and none wit
   assertEquals(await answerAt(oldest), "");
   port.go();
   assertMatch(await answerAt(busy), /done$/);
+});
+
+function pem(name: string): string {
+  const url = new URL(`../../fixtures/net/tls/${name}`, import.meta.url);
+  return Deno.readTextFileSync(url);
+}
+
+Deno.test("an HTTPS port closes the connections that are idle longest, of both protocols", async () => {
+  await using port = smallPort({
+    cert: pem("server.pem"),
+    key: pem("server.key"),
+  });
+  const secured = async (protocol: string) => {
+    const socket = await Deno.startTls(await port.dial(), {
+      hostname: "localhost",
+      caCerts: [pem("ca.pem")],
+      alpnProtocols: [protocol],
+    });
+    assertEquals((await socket.handshake()).alpnProtocol, protocol);
+    return socket;
+  };
+  using first = await secured("http/1.1"), second = await secured("h2");
+  const request = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
+  await first.write(new TextEncoder().encode(request));
+  assertMatch(await answerAt(first), /done$/);
+  using _third = await secured("h2"), _fourth = await secured("h2");
+  for (const socket of [first, second]) {
+    await until(async () => await answerAt(socket) === "");
+  }
 });
 
 for (const path of ["/wait", "/body", "/stream"]) {
