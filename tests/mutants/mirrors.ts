@@ -391,6 +391,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "mirror stops at a delete in a table that a function leaves out",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/records/flow/calls/dropped_changes.ts",
+    from: "choosesTables || ",
+    to: "",
+  }],
+}, {
   name: "mirror guesses at a dropped delete: a failing filter keeps its row",
   job: "update/steps/mirrors",
   edits: [{
