@@ -167,7 +167,7 @@ Deno.test(
           "nodes",
           "services",
           "offsets numbers",
-          "trace numbers 1",
+          `trace numbers ${next - 1}`,
         ]
       ) {
         const { code, stderr } = await run("viewer", ...args.split(" "));
