@@ -105,7 +105,8 @@ async function columnsOf(
   if (copy.source.options.definitions) return columns;
   const declared = await sourceType(target, from, atSource, columns);
   const others = columns.filter(({ column }) => !notes.hasDoubted(column));
-  for (const text of typeNotes(declared, others, kindOf(to, given))) {
+  const kind = kindOf(to, given);
+  for (const text of typeNotes(declared, others, kind, !!from.database)) {
     notes.last.push([text, "Note"]);
   }
   return columns;

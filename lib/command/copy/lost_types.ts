@@ -14,11 +14,15 @@ import type { TargetKind } from "./copy_pipeline.ts";
 
 type Columns = readonly { readonly column: string; readonly type: string }[];
 
-/** The columns of a file have the names of PostgreSQL's types. */
+/**
+ * The columns of a file have the names of PostgreSQL's types. A `numeric` without a precision is exact only if the
+ * source is a database, because each fraction of JSON has that type too.
+ */
 export function typeNotes(
   declared: DataType,
   found: Columns,
   target: TargetKind,
+  isFromDatabase = false,
 ): string[] {
   if (target === "text") return misreadTexts(declared, found);
   const isFile = target !== "database";
@@ -28,7 +32,11 @@ export function typeNotes(
     )
       .map(({ column }) => quote(column)).join(", ");
   const textsOf = namesOf.bind(null, /text/i);
-  const doubles = !isFile && namesOf(/^(real|double)/i, isExact);
+  const doubles = namesOf(
+    /^(real|double)/i,
+    (was) =>
+      was.kind === "bigDecimal" ? isFromDatabase : !isFile && isExact(was),
+  );
   const others = textsOf((was) =>
     sortsAsText(was) || !isFile && was.kind === "json"
   );

@@ -110,6 +110,41 @@ testOrSkip(
 );
 
 testOrSkip(
+  postgresMissing,
+  "copy names a numeric without a precision that becomes a double, and a type keeps it exact",
+  async () => {
+    await using server = await PostgresServer.start();
+    using folder = new CopyFolder({ PG_URL: server.url });
+    await server.sql`create table bills as select * from (values
+      (1::numeric, 0.1, 12345678901234567890.5), (2, 0.2, 0.5)) t (id, total, wide)`;
+    const copy = 'conveyor copy "$PG_URL"';
+    const named = /The decimals of "total" have become doubles/;
+    await folder.sh(
+      `${copy} a.db --query "select total from bills" --into bills`,
+      0,
+      named,
+    );
+    const plain = await folder.sh(
+      `${copy} a.parquet --table bills\nconveyor copy a.parquet -`,
+      0,
+      named,
+    );
+    assertEquals(
+      plain.stdout,
+      '{"id":1,"total":0.1,"wide":12345678901234567890.5}\n{"id":2,"total":0.2,"wide":0.5}\n',
+    );
+
+    const exact = await folder.sh(
+      `${copy} b.parquet --table bills --types 'total: "decimal(10,2)"'
+      conveyor copy b.parquet "$PG_URL" --into exact`,
+    );
+    assert(!exact.stderr.includes("doubles"), exact.stderr);
+    const [sum] = await server.sql`select sum(total)::text from exact`;
+    assertEquals(sum, { sum: "0.30" });
+  },
+);
+
+testOrSkip(
   postgresMissing ?? mysqlMissing("mariadb"),
   "copy takes the tables of MySQL to PostgreSQL with only SELECT, and loads MySQL",
   async () => {
