@@ -225,11 +225,12 @@ function findKeyedSinks(plan: Plan): readonly KeyedSink[] {
 
 function originOf(
   pipelineId: string,
-  { id, facts, config: { connector, address, serviceSelector } }: PlannedStage,
+  { id, facts, config }: PlannedStage,
 ): string {
+  const connector = connectorOf(config);
   if (facts.keysFrom === "content") return `/${connector!.name}`;
-  if (connector || address) return hostedName(pipelineId, id);
-  const name = serviceSelector?.serviceName ?? "";
+  if (connector || config.address) return hostedName(pipelineId, id);
+  const name = config.serviceSelector?.serviceName ?? "";
   return name.includes("/") ? anyOrigin : name;
 }
 

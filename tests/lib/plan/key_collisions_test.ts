@@ -95,6 +95,17 @@ Deno.test("keyFaults() accepts webhooks with different paths at one target", () 
   ]);
 });
 
+Deno.test("keyFaults() accepts a function source beside any other source at one target", () => {
+  const poll = { function: { every: "1s", code: "export default () => [];" } };
+  const webhook = on("http", { listen: "127.0.0.1:1" });
+  for (const sink of [index("x"), { sink: "store" }]) {
+    for (const source of [poll, file, webhook, shop]) {
+      assertEquals(refusals(line(poll, sink), line(source, sink, "q")), "");
+      assertEquals(refusals(line(source, sink), line(poll, sink, "q")), "");
+    }
+  }
+});
+
 Deno.test("withOwnKeys() marks a sink at which two paths from a service join", () => {
   const join = (source: object) =>
     pipeline({ in: source, change, a: index("x") }, [
