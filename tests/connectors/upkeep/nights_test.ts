@@ -68,7 +68,8 @@ async function stoppedRun(
     .catch((error) => stopping.signal.aborted || Promise.reject(error));
 }
 
-function tenNights(options: CopyOptions, seed: number): Situation {
+function tenNights(mode: CopyOptions, seed: number): Situation {
+  const options = { ...mode, read: { exclude: ["other.*"] } };
   return async (from, to, newSite) => {
     const random = seededRandom(seed);
     const migrations = drawMigrations(random, !!options.key);
