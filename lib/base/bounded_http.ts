@@ -35,10 +35,11 @@ type ServeConnection = (
   onListen: () => void,
 ) => RuntimeServer;
 
-const serveConnection: ServeConnection | undefined = Reflect.get(
-  Deno,
-  Reflect.get(Deno, "internal"),
-)?.serveHttpOnConnection;
+/** A function, because Node.js loads this file too. */
+function connectionServer(): ServeConnection | undefined {
+  return Reflect.get(Deno, Reflect.get(Deno, "internal"))
+    ?.serveHttpOnConnection;
+}
 
 /** Throws if it cannot listen. After a failed accept, the port closes and `finished` rejects. */
 export function serveHttp(
@@ -46,7 +47,7 @@ export function serveHttp(
   answer: Answer,
 ): RuntimeServer {
   const { hostname, port, tls, signal, bounds } = options;
-  if (bounds && serveConnection) {
+  if (bounds && connectionServer()) {
     return new BoundedServer(options, bounds, answer);
   }
   const onListen = (): void => {};
@@ -111,7 +112,7 @@ class BoundedServer implements RuntimeServer {
     if ("setNoDelay" in socket) socket.setNoDelay(true);
     const cut = connectionCut();
     const connection: HttpConnection = { destroy: () => cut.abort() };
-    const server = serveConnection!(
+    const server = connectionServer()!(
       socket,
       cut.signal,
       (request, info) => this.#respond(connection, request, info),
