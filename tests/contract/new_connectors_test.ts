@@ -12,10 +12,10 @@ import { inFolder } from "../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
-import { Journal } from "./examples/journal_server.ts";
+import { Logbook } from "./examples/logbook_server.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
-const names = ["journal", "jsondb"];
+const names = ["logbook", "jsondb"];
 
 testOrSkip(
   postgresMissing,
@@ -104,27 +104,27 @@ function pipelineOf(from: object, to: object): string {
 }
 
 async function assertChecks(router: HostedRouter): Promise<void> {
-  await using server = new Journal("orders");
+  await using server = new Logbook("orders");
   const at = (host: string) => ({
-    journal: { url: `http://${host}:${server.port}`, name: "orders" },
+    logbook: { url: `http://${host}:${server.port}`, name: "orders" },
   });
-  const journal = at("127.0.0.1");
+  const logbook = at("127.0.0.1");
   const refusal = async (from: object, to: object) => {
     const { code, stderr } = await router.tryApply(pipelineOf(from, to));
     assertNotEquals(code, 0, stderr);
     return stderr;
   };
   assertMatch(
-    await refusal(journal, at("localhost")),
+    await refusal(logbook, at("localhost")),
     /writes into its own source "in".*choose another "name" than "orders"/,
   );
   assertMatch(
-    await refusal(journal, { jsondb: { folder: router.folder, mirror: true } }),
+    await refusal(logbook, { jsondb: { folder: router.folder, mirror: true } }),
     /must be a .* source with existing_rows: true, because it leads to the mirror/,
   );
   assertMatch(
     await router.apply(
-      pipelineOf(journal, { otlp: { url: `http://127.0.0.1:${freePort()}` } }),
+      pipelineOf(logbook, { otlp: { url: `http://127.0.0.1:${freePort()}` } }),
     ),
     /needs OTLP.*but the source "in" can give other JSON or text/,
   );
@@ -133,8 +133,8 @@ async function assertChecks(router: HostedRouter): Promise<void> {
 
 /** Three entries are settled. Four more wait, because the sink's server is away. */
 async function assertProgress(router: HostedRouter): Promise<void> {
-  await using from = new Journal("from");
-  await using to = new Journal("to");
+  await using from = new Logbook("from");
+  await using to = new Logbook("to");
   await using network = new TcpProxy(to.port);
   const shows = async (words: RegExp, ...args: string[]) => {
     let output = "";
@@ -145,8 +145,8 @@ async function assertProgress(router: HostedRouter): Promise<void> {
   };
   from.append(["a", "b", "c"]);
   await router.apply(pipelineOf(
-    { journal: { url: `http://127.0.0.1:${from.port}`, name: "from" } },
-    { journal: { url: network.url, name: "to" } },
+    { logbook: { url: `http://127.0.0.1:${from.port}`, name: "from" } },
+    { logbook: { url: network.url, name: "to" } },
   ));
   await shows(/after entry 3/, "offsets", "p/in");
   network.kill();

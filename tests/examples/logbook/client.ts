@@ -1,4 +1,4 @@
-/** The two requests of a journal's server. Each throws an error whose code says who is at fault. */
+/** The two requests of a logbook's server. Each throws an error whose code says who is at fault. */
 import type { WriteCall } from "../../../lib/connector/contract.ts";
 import {
   answerError,
@@ -10,10 +10,10 @@ import {
   type HttpRequest,
   urlBelow,
 } from "../../../lib/connector/http/http_client.ts";
-import type { JournalOptions } from "./definition.ts";
+import type { LogbookOptions } from "./definition.ts";
 
 export interface Page {
-  /** Changes if the journal is created again. */
+  /** Changes if the logbook is created again. */
   readonly id: string;
   /** The server has deleted the entries up to this number. */
   readonly deleted: number;
@@ -22,11 +22,11 @@ export interface Page {
   readonly entries: readonly string[];
 }
 
-export class JournalClient implements Disposable {
+export class LogbookClient implements Disposable {
   readonly #http = new HttpClient({});
   readonly #url: URL;
 
-  constructor({ url, name }: JournalOptions) {
+  constructor({ url, name }: LogbookOptions) {
     this.#url = urlBelow(url, encodeURIComponent(name));
   }
 
@@ -59,9 +59,9 @@ export class JournalClient implements Disposable {
   }
 }
 
-/** For `apply`. Throws if the journal is missing. */
-export async function check(options: JournalOptions): Promise<string[]> {
-  using client = new JournalClient(options);
+/** For `apply`. Throws if the logbook is missing. */
+export async function check(options: LogbookOptions): Promise<string[]> {
+  using client = new LogbookClient(options);
   await client.read(0, 0);
   return [];
 }

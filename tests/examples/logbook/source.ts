@@ -1,4 +1,4 @@
-/** Reads a journal. The host keeps the cursor, retries after an error, and holds the read back. */
+/** Reads a logbook. The host keeps the cursor, retries after an error, and holds the read back. */
 import { pause } from "../../../lib/base/pause.ts";
 import type {
   ReadEvent,
@@ -8,14 +8,14 @@ import type {
 } from "../../../lib/connector/contract.ts";
 import { sourceKey } from "../../../lib/connector/source/source_key.ts";
 import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
-import { check, JournalClient } from "./client.ts";
-import { cursorForm, type JournalOptions } from "./definition.ts";
-import { journalIdleMs, journalPageEntries } from "./limits.ts";
+import { check, LogbookClient } from "./client.ts";
+import { cursorForm, type LogbookOptions } from "./definition.ts";
+import { logbookIdleMs, logbookPageEntries } from "./limits.ts";
 
-export const driver: SourceDriver<JournalOptions> = {
+export const driver: SourceDriver<LogbookOptions> = {
   check,
   open: (options, stage) => {
-    const client = new JournalClient(options);
+    const client = new LogbookClient(options);
     return {
       read: (start) => read(client, stage, start),
       lag: {
@@ -32,16 +32,16 @@ export const driver: SourceDriver<JournalOptions> = {
 };
 
 async function* read(
-  client: JournalClient,
+  client: LogbookClient,
   stage: StageName,
   { cursor, signal, until }: ReadStart,
 ): AsyncGenerator<ReadEvent> {
   const { id, deleted, end } = await client.read(0, 0, { signal });
-  const cursorAt = (number: number) => `journal ${id} ${number}`;
+  const cursorAt = (number: number) => `logbook ${id} ${number}`;
   let after = numberIn(cursor, id) ?? deleted;
   while (!until || after < end) {
-    const page = await client.read(after, journalPageEntries, { signal });
-    // The host reads again, and then starts the new journal at its beginning.
+    const page = await client.read(after, logbookPageEntries, { signal });
+    // The host reads again, and then starts the new logbook at its beginning.
     if (page.id !== id) return;
     if (page.deleted > after) {
       const what = `The server has deleted the entries ${
@@ -53,7 +53,7 @@ async function* read(
     }
     if (page.entries.length === 0) {
       yield { kind: "idle" };
-      await pause(journalIdleMs, signal);
+      await pause(logbookIdleMs, signal);
       continue;
     }
     const batch = new BatchBuilder(), first = after + 1;
@@ -67,7 +67,7 @@ async function* read(
   yield { kind: "end" };
 }
 
-/** Undefined for the cursor of another journal or connector. */
+/** Undefined for the cursor of another logbook or connector. */
 function numberIn(cursor: string | undefined, id: string): number | undefined {
   const parts = cursorForm.exec(cursor ?? "");
   return parts?.[1] === id ? Number(parts[2]) : undefined;

@@ -1,7 +1,7 @@
-/** The server of the connector `journal`, with one journal in memory. */
-import type { Page } from "../../examples/journal/client.ts";
+/** The server of the connector `logbook`, with one logbook in memory. */
+import type { Page } from "../../examples/logbook/client.ts";
 
-export class Journal implements AsyncDisposable {
+export class Logbook implements AsyncDisposable {
   readonly entries: string[] = [];
   /** The server no longer sends the entries up to this number. */
   deleted = 0;
@@ -30,7 +30,7 @@ export class Journal implements AsyncDisposable {
   async #answer(request: Request): Promise<Response> {
     const { pathname, searchParams } = new URL(request.url);
     if (pathname !== `/${this.name}`) {
-      return new Response(`no journal ${pathname}`, { status: 404 });
+      return new Response(`no logbook ${pathname}`, { status: 404 });
     }
     if (request.method === "POST") {
       return Response.json(this.append(await request.json()));

@@ -1,19 +1,19 @@
-/** Appends each payload to a journal as one entry. A record that comes again is stored again. */
+/** Appends each payload to a logbook as one entry. A record that comes again is stored again. */
 import type { Failure, SinkDriver } from "../../../lib/connector/contract.ts";
 import {
   encodingFault,
   failureAt,
 } from "../../../lib/connector/sink/write_encoded.ts";
 import { requireValue } from "../../../lib/data/tombstone.ts";
-import { check, JournalClient } from "./client.ts";
-import type { JournalOptions } from "./definition.ts";
+import { check, LogbookClient } from "./client.ts";
+import type { LogbookOptions } from "./definition.ts";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-export const driver: SinkDriver<JournalOptions> = {
+export const driver: SinkDriver<LogbookOptions> = {
   check,
   open: (options) => {
-    const client = new JournalClient(options);
+    const client = new LogbookClient(options);
     return {
       async write(batch, call) {
         const entries: string[] = [], refused: Failure[] = [];

@@ -1,4 +1,4 @@
-/** Defines `journal`. Its server keeps named lists of texts, and numbers their entries from 1. */
+/** Defines `logbook`. Its server keeps named lists of texts, and numbers their entries from 1. */
 import { wordsBy } from "../../../lib/connector/cursor/words.ts";
 import {
   type Connector,
@@ -18,15 +18,15 @@ import { loopBy, serverOf } from "../../../lib/connector/place.ts";
 // To ship a connector, state its command level: `since(LEVEL, group(…))`.
 const options = group({
   url: required(httpUrl, "The address of the server."),
-  name: required(text(), "The name of an existing journal."),
+  name: required(text(), "The name of an existing logbook."),
 });
 
-export type JournalOptions = ValueOf<typeof options>;
+export type LogbookOptions = ValueOf<typeof options>;
 
-/** A cursor has the id of the journal, and the number of the last entry that was read. */
-export const cursorForm = /^journal (\S+) (\d+)$/;
+/** A cursor has the id of the logbook, and the number of the last entry that was read. */
+export const cursorForm = /^logbook (\S+) (\d+)$/;
 
-const source: Spec<JournalOptions> = {
+const source: Spec<LogbookOptions> = {
   options,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
@@ -41,7 +41,7 @@ const source: Spec<JournalOptions> = {
   words: wordsBy([cursorForm, (_id, number) => `after entry ${number}`]),
 };
 
-const sink: Spec<JournalOptions> = {
+const sink: Spec<LogbookOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   facts: ({ url, name }) => ({
@@ -50,9 +50,9 @@ const sink: Spec<JournalOptions> = {
   }),
 };
 
-export const journal: Connector = {
-  name: "journal",
-  summary: "Reads and appends to a journal.",
+export const logbook: Connector = {
+  name: "logbook",
+  summary: "Reads and appends to a logbook.",
   source,
   sink,
 };
