@@ -123,14 +123,13 @@ for (const [name, { members, tokens, step }] of Object.entries(clusters)) {
           } https://${address}:50052 --router ${urls("https")} ${operator}`,
         );
       }
-      const nodes = await own.output(
-        `conveyor nodes --router ${urls("https")} ${operator}`,
-      );
-      assertEquals(
-        nodes.match(/^[123] +https:\S+ +\w+ +yes/gm)?.length,
-        3,
-        nodes,
-      );
+      // Founders tell the leader their new addresses by themselves.
+      await until(async () => {
+        const nodes = await own.output(
+          `conveyor nodes --router ${urls("https")} ${operator}`,
+        );
+        return nodes.match(/^[123] +https:\S+ +\w+ +yes/gm)?.length === 3;
+      });
     },
   );
 }
