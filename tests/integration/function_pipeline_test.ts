@@ -78,7 +78,7 @@ Deno.test("a long run of bad records becomes dead letters, and the stage goes on
 `,
   );
   assertSays(await push(router, ["3, r"]), "1 record settled\n");
-  await router.process.line("id=in:0:1506");
+  await router.process.line("payload=3, r");
   assertEquals(router.logged, ["1, r", "2, r", "3, r"]);
   await using letters = await DeadLetterClient.connect(router.url);
   assertEquals((await letters.stats()).count, 1503n);
@@ -123,7 +123,7 @@ Deno.test("a new version of a pipeline has new processes for an unchanged functi
   await push(router, [counting, counting]);
   await router.apply(`${evaluating("5s")}\ndescription: second`);
   await push(router, [counting]);
-  await router.process.line("id=in:0:3");
+  await until(() => router.logged.length === 3);
   assertEquals(router.logged, ["call 1", "call 2", "call 1"]);
 });
 
@@ -238,6 +238,8 @@ edges:
         "p.yaml",
         "-i",
         "in.csv",
+        "--types",
+        "text",
         "--key",
         "json.id",
         "--metadata",
