@@ -135,20 +135,21 @@ testOrSkip(
         in: file({ path: `${logs}/*`, follow: true }),
         out: file({ path: "out.jsonl" }),
       });
-      const lines = ["1"];
+      const lines = ["1"], written = () => linesOf(`${folder}/out.jsonl`);
       for (const version of [released, present, present]) {
         await using router = await HostedRouter.start(version);
         await router.apply(JSON.stringify(pipeline));
-        await untilDetails(
-          router,
-          "logs",
-          `file=${logs}/unread.jsonl.gz count=1`,
-        );
+        // The release skips the unread archive, and this version reads it once.
+        if (version === released) {
+          const skipped = `file=${logs}/unread.jsonl.gz count=1`;
+          await untilDetails(router, "logs", skipped);
+        } else if (!lines.includes("0")) lines.push("0");
+        await untilEqual(router, written, lines);
         lines.push(`${lines.length + 1}`);
         Deno.writeTextFileSync(`${logs}/new.jsonl`, `${lines.length}\n`, {
           append: true,
         });
-        await untilEqual(router, () => linesOf(`${folder}/out.jsonl`), lines);
+        await untilEqual(router, written, lines);
         await said(router, "disable", "logs", "--drain");
         // From now on, only the cursor knows that the content of its archive was read.
         rmSync(`${logs}/read.jsonl`, { force: true });
