@@ -32,6 +32,9 @@ Deno.test("a reset for one sink spares the others after damage of the file", asy
   await shop.ctl("offsets reset shop/in --to earliest --only store --yes");
   await until(async () => /record 3/.test(await shop.ctl("offsets shop/in")));
   await shop.send("waiting");
+  await until(() =>
+    [shop.copy, shop.alert].every(({ applied }) => applied.includes("waiting"))
+  );
   await router.restart("SIGKILL", () => {
     using database = new DatabaseSync(file);
     database.exec("update head set sealed = 'x' || sealed");
@@ -39,7 +42,8 @@ Deno.test("a reset for one sink spares the others after damage of the file", asy
   });
   const { store, copy, alert } = await shop.after("new");
   const fresh = ["waiting", "new"];
-  assertEquals([copy, alert], [fresh, fresh]);
+  // The record was not settled at the kill, so it comes again.
+  for (const each of [copy, alert]) assertEquals(each, ["waiting", ...fresh]);
   assertEquals([...new Set(store)], [...all, ...fresh]);
   assertMatch(await shop.ctl("gaps shop"), /was damaged/);
 });
