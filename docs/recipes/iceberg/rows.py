@@ -6,16 +6,12 @@ and leave out unknown fields.
 import json
 import re
 import struct
-import sys
 from collections import Counter
-from datetime import date, datetime, time, timezone
+from datetime import UTC, date, datetime, time
 from decimal import Context, Decimal, Inexact, InvalidOperation
 from functools import partial
 
 from pyiceberg import types
-
-if sys.version_info < (3, 11):
-    sys.exit("The sink needs Python 3.11 or later, because older versions cannot read all ISO times")
 
 NUMBER = re.compile(r"-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?", re.ASCII)
 DAY = r"\d{4}-\d\d-\d\d"
@@ -115,7 +111,7 @@ def conversion(kind, path):
         case types.TimestamptzType():
             rule = "a time in whole microseconds with an offset, such as 2026-01-31T08:00:00Z"
             read = time_reader(datetime, f"{DAY}[T ]{CLOCK}{OFFSET}")
-            return rule, lambda value: read(value).astimezone(timezone.utc)
+            return rule, lambda value: read(value).astimezone(UTC)
         case types.StructType():
             return "an object", struct_reader(kind, f"{path}.")
         case types.ListType():
