@@ -33,7 +33,7 @@ export class RouterPlacement {
   readonly otherKeys: OtherKeys;
   readonly #parts: RouterPlacementParts;
   readonly #closing = new AbortController();
-  #offering: Promise<void> | undefined;
+  #exchanging: Promise<void> | undefined;
 
   constructor(parts: RouterPlacementParts) {
     const { replicated: { state }, host: { peers, nodeId }, files } = parts;
@@ -64,10 +64,10 @@ export class RouterPlacement {
     });
   }
 
-  /** Call it before the router takes pushed records. It fetches keys now, and offers its own when it is live. */
+  /** Call it before the router takes pushed records. It fetches keys now, and exchanges them when it is live. */
   async start(): Promise<void> {
     await this.keys.fetchFrom(this.#parts.host.peers.live);
-    this.#offering = this.#offerWhenLive();
+    this.#exchanging = this.#exchangeWhenLive();
   }
 
   /** Idempotent. */
@@ -80,12 +80,15 @@ export class RouterPlacement {
       relay.close(),
       keys.close(),
       this.otherKeys.close(),
-      this.#offering,
+      this.#exchanging,
     ]);
   }
 
-  /** After a crash, only this router has its latest keys. */
-  async #offerWhenLive(): Promise<void> {
+  /**
+   * After a crash, only this router has its latest keys. A router that became live since the first fetch has not
+   * offered its keys to this one.
+   */
+  async #exchangeWhenLive(): Promise<void> {
     const { replicated: { state }, host, files } = this.#parts;
     const { signal } = this.#closing;
     while (!files.isEmpty && !signal.aborted) {
@@ -94,7 +97,8 @@ export class RouterPlacement {
         nodeId === host.nodeId
       );
       if (own?.expired === false && !signal.aborted) {
-        return await this.keys.offer();
+        await this.keys.offer();
+        return await this.keys.fetchFrom(host.peers.live);
       }
     }
   }
