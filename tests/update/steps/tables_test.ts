@@ -1,5 +1,4 @@
 /** Goal: the changelog's steps for tables work. Method: each runs on a program as the manual of 0.1.3 shows it. */
-import { connect, createServer } from "node:net";
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import { blockStepBytesMin } from "../../../lib/sql/limits.ts";
@@ -7,7 +6,7 @@ import {
   postgresMissing,
   PostgresServer,
 } from "../../connectors/servers/postgres.ts";
-import { freePort } from "../../fixtures/process/free_ports.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -180,20 +179,17 @@ testOrSkip(postgresMissing, "the steps for PostgreSQL", async (t) => {
 
   await t.step("a second load is refused after an outage too", async () => {
     await sql`create table loaded as select 1 as id`;
-    const port = freePort();
+    await using door = new TcpProxy(server.port);
+    door.kill();
     const out = postgres("loaded", {
-      url: url.replace(`:${server.port}/`, `:${port}/`),
+      url: url.replace(`:${server.port}/`, `:${door.port}/`),
     });
     shop.write("in.jsonl", '{"id":1}\n')
       .pipeline({ read: file("in.jsonl"), out });
     assertMatch(await shop.ends(69, "once p.yaml --wait 0s"), /"out" waited/);
     await using run = shop.start("once p.yaml");
     await run.line("Stage waiting");
-    await using _door = createServer((near) => {
-      const far = connect(server.port, "127.0.0.1");
-      near.on("error", () => far.destroy()).pipe(far);
-      far.on("error", () => near.destroy()).pipe(near);
-    }).listen(port, "127.0.0.1");
+    door.restart();
     assertEquals(await run.ended(), 78);
     assertEquals(await query("select id from loaded"), "1");
   });
