@@ -1,5 +1,5 @@
 /** The formats of files, objects and requests, with their names and their options. */
-import { MIMEType } from "node:util";
+import util from "node:util";
 import type { BinaryName } from "./binary_format.ts";
 import type { QuoteEscape } from "./csv_fields.ts";
 import type { GivenTypes } from "./cells/given_types.ts";
@@ -97,7 +97,7 @@ const ascii = /^((us-)?ascii|ansi_x3\.4-1968)$/i;
 export function charsetOf(contentType: string): string | undefined {
   if (!contentType.includes(";")) return undefined;
   try {
-    const label = new MIMEType(contentType).params.get("charset");
+    const label = new util.MIMEType(contentType).params.get("charset");
     if (!label) return undefined;
     return ascii.test(label) ? "utf-8" : label;
   } catch {
