@@ -7,14 +7,12 @@ import {
   jetstreamManager,
 } from "@nats-io/jetstream";
 import {
+  connect,
   credsAuthenticator,
   errors,
   type NatsConnection,
-  NatsConnectionImpl,
-  setTransportFactory,
   type TlsOptions,
 } from "@nats-io/transport-node";
-import { NodeTransport } from "@nats-io/transport-node/lib/node_transport.js";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { systemRandom } from "../../base/random.ts";
@@ -26,12 +24,10 @@ import {
 } from "../../connector/connection/pool.ts";
 import { Redialer } from "../../connector/connection/redialer.ts";
 import { Shared } from "../../connector/connection/shared.ts";
-import { readSocket } from "../../net/http2/socket_reader.ts";
-import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import { connectionFields, type ConnectionOptions } from "./definition.ts";
-import { Frames } from "./frames.ts";
 import { natsConnectMs, natsRequestMs } from "./limits.ts";
 import { foreignAnswer, noStreamAnswers, Publisher } from "./publisher.ts";
+import { avoidCopies } from "./transport.ts";
 
 export interface Nats {
   readonly core: NatsConnection;
@@ -84,30 +80,6 @@ export async function withNats<T>(
   return await connection.use(work);
 }
 
-class Transport extends NodeTransport {
-  /** The parser gets whole messages, which it need not copy. */
-  override setupHandlers(): void {
-    super.setupHandlers();
-    const frames = new Frames((frame) => {
-      this.yields.push(frame);
-      this.signal.resolve();
-    });
-    this.socket.removeAllListeners("data");
-    readSocket(this.socket, (chunk) => frames.add(chunk));
-  }
-
-  /** The library joins what it sends into a new buffer. It notices a failed write when it reads. */
-  override send(frame: Uint8Array): void {
-    this._send(frame).then(() => releaseBytes(frame), () => {});
-  }
-
-  /** The library leaves its socket open if the server accepts it and never greets. */
-  override async close(error?: Error): Promise<void> {
-    await super.close(error);
-    this.discard();
-  }
-}
-
 /** Tries each server once. A random start spreads the connections. */
 async function dialAny(options: ConnectionOptions): Promise<Nats> {
   const { servers } = options;
@@ -153,10 +125,7 @@ async function dial(
   handshakeFirst: boolean,
   { username, password = "", token, credentials, tls }: ConnectionOptions,
 ): Promise<Nats> {
-  // Without "host", the library checks the certificate of an IP address against "localhost".
-  const host = server.replace(/^\[|\]?:\d+$/g, "");
-  setTransportFactory({ factory: () => new Transport() });
-  const core = await NatsConnectionImpl.connect({
+  const core = await connect({
     name: "conveyor",
     servers: server,
     // The operator has allowed the servers by these names, and no others.
@@ -173,8 +142,9 @@ async function dial(
       ),
     },
     ...(tls || handshakeFirst) &&
-      { tls: { ...tls, host, handshakeFirst } as TlsOptions },
+      { tls: { ...tls, handshakeFirst } as TlsOptions },
   });
+  avoidCopies(core);
   const payloadBytesMax = core.info!.max_payload;
   const manager = await jetstreamManager(core, {
     checkAPI: false,
