@@ -196,9 +196,8 @@ Deno.test("publish: package.json has the version and the exports of deno.json", 
 });
 
 Deno.test("publish: one install brings each library that the package imports", () => {
-  // Only the compiled package imports core-js.
   const declared = Object.entries(packageJson.dependencies)
-    .filter(([name]) => name !== "core-js").map((entry) => entry.join("@"));
+    .map((entry) => entry.join("@"));
   // npm leaves an optional dependency out in silence if it asks for a newer Node.js.
   assertEquals(packagesIn(reachedFrom(exported, true)), declared.sort());
 });

@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-latest
     # The scripts of .ci/ install Debian's packages, as root.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --sysctl net.ipv6.conf.all.disable_ipv6=0
     # A part of the long run takes about half an hour, after the servers are installed.
     timeout-minutes: 90
@@ -36,5 +36,18 @@ jobs:
         with:
           go-version: stable
           cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      - uses: dtolnay/rust-toolchain@stable
+        with:
+          components: clippy, rustfmt
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run ${{ inputs.run }} --part ${{ matrix.part }}/${{ strategy.job-total }}

@@ -69,10 +69,9 @@ jobs:
           pattern: npm-*
           path: release
           merge-multiple: true
-      # Trusted publishing needs npm 11.5.1 or later, which the newest Node.js 24 has.
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           check-latest: true
       - run: .ci/release upload npm
 

@@ -1,7 +1,7 @@
 /**
  * Joins signals for the time of one piece of work. Use it in place of `AbortSignal.any` in code that runs on
  * Node.js, or if a listener may stay. A long-lived signal keeps each result of `AbortSignal.any` that still
- * has a listener. On Node.js 20, it also keeps a small entry for each other result.
+ * has a listener.
  */
 
 /** The joins of a signal share one listener, because Node.js warns at the eleventh. */

@@ -1,6 +1,6 @@
 /**
  * Starts this program again under Deno. npm starts every program with Node.js, but a router needs
- * Deno, and all commands start sooner with it. This file runs without core-js.
+ * Deno, and all commands start sooner with it.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -43,7 +43,7 @@ export async function runInDeno(
     .map(Number).filter((fd) => fd > 2 && existsSync(`/dev/fd/${fd}`));
   // Deno would ask its makers for a newer version, and advise an upgrade that npm's copy cannot make.
   process.env.DENO_NO_UPDATE_CHECK ??= "1";
-  // Since version 22.15, Node.js can give its process to another program.
+  // The process becomes Deno, so no launcher stays.
   if (packaged && !isWindows && pipes.length === 0) {
     process.execve?.(packaged, [packaged, ...args], process.env);
   }

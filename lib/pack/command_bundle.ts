@@ -32,7 +32,7 @@ export async function writeCommand(dist: string): Promise<void> {
       outfile: resolve(dist, "..", packageJson.bin.conveyor),
       // Node.js starts a CommonJS file sooner than a module.
       format: "cjs",
-      target: "node20",
+      target: "node26",
       define: {
         "import.meta.url": "__filename",
         "import.meta.dirname": "__dirname",

@@ -1,7 +1,7 @@
 /** `deno task bench import`: the CPU time of importing `@conveyor/client`, beside that of grpc-js alone. */
 import { print } from "../../lib/base/platform.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { installClient, nodeOf } from "../fixtures/package/installed_client.ts";
+import { installClient } from "../fixtures/package/installed_client.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import type { Shell } from "../fixtures/process/shell.ts";
 
@@ -10,13 +10,9 @@ const rounds = 9;
 const ratioMax = 3.5;
 
 /** The start of Node.js itself does not count. */
-async function importMicros(
-  user: Shell,
-  node: string,
-  name: string,
-): Promise<number> {
+async function importMicros(user: Shell, name: string): Promise<number> {
   return Number(
-    await user.output(`${node} --input-type=module -e '
+    await user.output(`node --input-type=module -e '
     const before = process.cpuUsage();
     await import("${name}");
     const { user, system } = process.cpuUsage(before);
@@ -29,22 +25,17 @@ async function main(folder: string): Promise<void> {
   await user.output(
     `npm install ${baseline}@${packageJson.dependencies[baseline]}`,
   );
-  for (const major of [20, 24]) {
-    const node = await nodeOf(major);
-    const ratios: number[] = [];
-    for (let round = 0; round < rounds; round++) {
-      const own = await importMicros(user, node, "@conveyor/client");
-      ratios.push(own / await importMicros(user, node, baseline));
-    }
-    const median = ratios.sort((a, b) => a - b)[rounds >> 1]!;
-    print(
-      "stdout",
-      `Node.js ${major}: ${
-        median.toFixed(2)
-      } times grpc-js; the bar is ${ratioMax}\n`,
-    );
-    if (median > ratioMax) Deno.exitCode = 1;
+  const ratios: number[] = [];
+  for (let round = 0; round < rounds; round++) {
+    const own = await importMicros(user, "@conveyor/client");
+    ratios.push(own / await importMicros(user, baseline));
   }
+  const median = ratios.sort((a, b) => a - b)[rounds >> 1]!;
+  print(
+    "stdout",
+    `${median.toFixed(2)} times grpc-js; the bar is ${ratioMax}\n`,
+  );
+  if (median > ratioMax) Deno.exitCode = 1;
 }
 
 if (import.meta.main) await inFolder(main);

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { checkout } from "../../lib/pack/package_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { installClient, nodeOf } from "../fixtures/package/installed_client.ts";
+import { installClient } from "../fixtures/package/installed_client.ts";
 import { packInto } from "../fixtures/package/tarballs.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
@@ -19,7 +19,6 @@ testOrSkip(
   (t) =>
     inFolder(async (folder) => {
       const user = await installClient(folder, packInto);
-      const node = await nodeOf(20);
       await t.step(
         "it is small, and brings no other package and no script",
         async () => {
@@ -50,7 +49,7 @@ testOrSkip(
           process.exit();`;
         assertEquals(
           await user.output(
-            `${node} --input-type=module <<'END'\n${program}${caller}\nEND`,
+            `node --input-type=module <<'END'\n${program}${caller}\nEND`,
           ),
           "TEA\n",
         );
@@ -86,7 +85,7 @@ testOrSkip(
       await t.step(
         "by import and require, numbers keep their digits and no built-in changes",
         async () => {
-          const watched = `${node} --import ./watch_builtins.mjs`;
+          const watched = `node --import ./watch_builtins.mjs`;
           assertEquals(await user.output(`${watched} flow.mjs`), arrived);
           assertEquals(
             await user.output(
@@ -115,7 +114,7 @@ testOrSkip(
         },
       );
       await t.step("a stream has its headers before any message", async () => {
-        const printed = await user.output(`${node} opened_stream.mjs`);
+        const printed = await user.output(`node opened_stream.mjs`);
         assertEquals(printed, "200 undefined\n");
       });
       await t.step("it runs under Deno", async () => {
@@ -131,7 +130,7 @@ testOrSkip(
           assertEquals(
             await user.output(
               `node_modules/.bin/esbuild small_flow.ts --bundle --minify --platform=node --format=${format} --outfile=${file}
-          ${node} ${file}`,
+          node ${file}`,
             ),
             arrived,
           );

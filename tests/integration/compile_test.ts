@@ -33,7 +33,6 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
       "stripe",
       "reflection-client",
       "typescript",
-      "core-js",
       "std_assert",
     ];
     assertEquals(

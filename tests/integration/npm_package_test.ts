@@ -24,7 +24,6 @@ import {
 } from "../connectors/servers/postgres.ts";
 import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
-import { nodeOf } from "../fixtures/package/installed_client.ts";
 import { packInto } from "../fixtures/package/tarballs.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -38,19 +37,18 @@ const dist = "node_modules/@conveyor/grpc/dist";
 
 testOrSkip(
   await developer.lacks("npm"),
-  "the npm package works under Node.js 20, Node.js 24 and Deno",
+  "the npm package works under Node.js and Deno",
   (t) =>
     inFolder(async (folder) => {
       const user = await installIn(folder);
       const runtimes = {
-        node20: await nodeOf(20),
-        node24: await nodeOf(24),
+        node: "node",
         deno: "deno run -A --unstable-kv --unstable-worker-options",
       };
       await t.step({
         name: "one install mirrors MySQL",
         ignore: !!(mysqlMissing("mysql") ?? postgresMissing),
-        fn: () => mirrorMySql(user, runtimes.node20),
+        fn: () => mirrorMySql(user, runtimes.node),
       });
       await t.step(
         "the bundle has all drivers, and readable stack traces",
@@ -58,7 +56,7 @@ testOrSkip(
       );
       await t.step("the command writes the contract", async () => {
         await user.output(
-          `${runtimes.node20} ${conveyor} proto api
+          `${runtimes.node} ${conveyor} proto api
           grep -q 'import "conveyor/common.proto"' api/conveyor/sink.proto`,
         );
       });
@@ -67,13 +65,13 @@ testOrSkip(
         await using service = await serveTransform((it) => it, options);
         assertStringIncludes(
           await user.output(
-            `${runtimes.node20} ${conveyor} check-service ${service.address}`,
+            `${runtimes.node} ${conveyor} check-service ${service.address}`,
           ),
           "0 wrong, 0 unchecked",
         );
       });
       await t.step("a bad cache does not change a run", () =>
-        spoilCache(user, runtimes.node20));
+        spoilCache(user, runtimes.node));
       await t.step("a program compiles with its types", async () => {
         await user.output(
           `cp ${checkout}/tests/fixtures/services/packaged_flow.ts .
@@ -93,11 +91,11 @@ testOrSkip(
         fn: () => useBoth(user, Object.values(runtimes)),
       });
       await t.step("a router hosts connectors and functions", () =>
-        host(user, runtimes.node20));
+        host(user, runtimes.node));
       await t.step("programs run and apply the short form", () =>
-        useLibrary(user, runtimes.node20));
+        useLibrary(user, runtimes.node));
       await t.step("a router serves its dashboard", async () => {
-        await using router = await serve(user, runtimes.node24);
+        await using router = await serve(user, runtimes.node);
         const address = (await user.output("echo $CONVEYOR_HTTP_ADDR")).trim();
         for (const [path, { text }] of Object.entries(pageFiles)) {
           assertEquals(
@@ -107,16 +105,9 @@ testOrSkip(
         }
         await router.end("SIGTERM");
       });
-      await t.step("a router ends if its launcher is killed", async () => {
-        await using router = await serve(user, runtimes.node20);
-        assertStringIncludes(
-          (await router.end("SIGKILL")).output,
-          "is draining",
-        );
-      });
       await t.step("a router in a Node.js program is refused", async () => {
         const { stderr } = await user.run(
-          `${runtimes.node20} -e 'new (require("@conveyor/grpc").RouterServer)()'`,
+          `${runtimes.node} -e 'new (require("@conveyor/grpc").RouterServer)()'`,
         );
         assertStringIncludes(stderr, "Cannot create a router under Node.js");
       });
@@ -124,9 +115,17 @@ testOrSkip(
         "without its Deno, the command uses that of the PATH",
         async () => {
           await user.output("rm -r node_modules/deno");
-          await copyRows(user, `${runtimes.node20} ${conveyor}`);
+          await copyRows(user, `${runtimes.node} ${conveyor}`);
         },
       );
+      // With the Deno of the PATH, the router is a child of the launcher.
+      await t.step("a router ends if its launcher is killed", async () => {
+        await using router = await serve(user, runtimes.node);
+        assertStringIncludes(
+          (await router.end("SIGKILL")).output,
+          "is draining",
+        );
+      });
     }),
 );
 
@@ -314,7 +313,6 @@ END
     await user.output(`echo tock | ${ctl} run logged.yaml`),
     "TOCK",
   );
-  // Node.js 20 has no zstd.
   const packed = zstdFrame(new TextEncoder().encode("tock\n")).toBase64();
   assertStringIncludes(
     await user.output(`echo ${packed} | base64 -d > in.zst

@@ -2,6 +2,7 @@
 import zlib from "node:zlib";
 import { pipeline, Readable, type Transform } from "node:stream";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { ZstdDecoder } from "../../base/zstd_decoder.ts";
 import { CompressionType } from "../../../proto/messages/backup.ts";
 
 const gzipStart = [0x1f, 0x8b];
@@ -60,8 +61,6 @@ async function* from(
 async function* fromZstd(
   bytes: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, void> {
-  // Programs under Node.js 20 import this file too, and that version has no Zstandard.
-  const { ZstdDecoder } = await import("../../base/zstd_decoder.ts");
   using decoder = new ZstdDecoder(damaged);
   for await (const piece of bytes) {
     for (const chunk of decoder.push(piece)) yield chunk.slice();

@@ -3,6 +3,7 @@
  * versions, and its index of expiring keys. If it meets damage there, it ends the whole process or
  * cannot commit. These parts are nearly empty, so the check is quick for a file of any size.
  */
+import { DatabaseSync } from "node:sqlite";
 import { messageOf } from "../../base/errors.ts";
 
 /** The words of SQLite for bad contents. A full or failing disk has others. */
@@ -11,9 +12,7 @@ export const damageReasons = /not a database|malformed|unsupported file format/;
 const smallTables = ["queue", "queue_running", "data_version"];
 
 /** True if the file at `path` has such damage. False if it cannot be read: Deno KV reports why. */
-export async function hasFatalDamage(path: string): Promise<boolean> {
-  // Clients under Node.js 20 load this file too, and lack the module.
-  const { DatabaseSync } = await import("node:sqlite");
+export function hasFatalDamage(path: string): boolean {
   try {
     using database = new DatabaseSync(path, { readOnly: true });
     database.prepare("SELECT k FROM kv WHERE expiration_ms >= 0 LIMIT 1").get();

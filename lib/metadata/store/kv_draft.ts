@@ -1,6 +1,7 @@
 /** A new Deno KV file that takes the place of another one. After a crash there is the old file or the new one. */
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { processPermits } from "../../base/permissions.ts";
 import { privateFileMode } from "./private_files.ts";
 
@@ -29,9 +30,7 @@ export class KvDraft implements AsyncDisposable {
   }
 
   /** Makes the next versionstamp higher than `stamp`. A lower one would show an older copy of the file. */
-  async stampAfter(stamp: string): Promise<void> {
-    // Clients under Node.js 20 load this file too, and lack the module.
-    const { DatabaseSync } = await import("node:sqlite");
+  stampAfter(stamp: string): void {
     using database = new DatabaseSync(this.#path, { timeout: lockWaitMs });
     // The next commit syncs this change too.
     database.exec("PRAGMA synchronous = OFF");

@@ -201,7 +201,7 @@ async function openFile(
   if (await isCut(path).catch(() => false)) {
     throw corrupt(`the end of ${file} is missing`, undefined);
   }
-  if (await hasFatalDamage(path)) {
+  if (hasFatalDamage(path)) {
     throw corrupt(`${file} cannot be opened: it is damaged`, undefined);
   }
   let opened: OpenedKv;

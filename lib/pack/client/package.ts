@@ -8,7 +8,6 @@ import { build, type Plugin, stop } from "esbuild";
 import packageJson from "../../../package.json" with { type: "json" };
 import { builtins, common, libraries, licensesOf } from "../bundling.ts";
 import { compile, standIns } from "../javascript.ts";
-import { loadedBy } from "../module_graph.ts";
 import {
   clientEntry,
   copyFiles,
@@ -16,7 +15,6 @@ import {
   writeFile,
 } from "../package_files.ts";
 import { firstCopyModule, shareModules } from "../shared_modules.ts";
-import { lowering } from "./lowering.ts";
 import { publicTypes } from "./public_types.ts";
 
 const entry = clientEntry.replace(/\.ts$/, "");
@@ -46,18 +44,14 @@ export async function writeClient(folder: string): Promise<void> {
   const write = (path: string, text: string): void =>
     writeFile(resolve(folder, path), text);
   const roots = [clientEntry, firstCopyModule, standIns.get("@std/log")!];
-  const files = compile(roots, {
-    entries: [],
-    transformer: (program) => lowering(program, loadedBy(roots)),
-  });
+  const files = compile(roots);
   shareModules(files);
   const { metafile } = await build({
     ...common,
     entryPoints: [`${entry}.js`],
-    inject: ["./lib/pack/client/ponyfills.ts"],
     outfile: resolve(folder, "client.js"),
     format: "cjs",
-    target: "node20",
+    target: "node26",
     banner: { js: '"use strict";' },
     metafile: true,
     plugins: [compiledModules(files), withoutProtoLoader, builtins, libraries],

@@ -211,7 +211,7 @@ export class ErasingKv {
     const { kv, note } = this.#parts;
     this.#copy = undefined;
     if (failure) throw failure.error;
-    await draft.stampAfter(this.stamp);
+    draft.stampAfter(this.stamp);
     const stamping = this.#stamping({ ...note, isErased });
     const stamp = await commitTo(draft.kv, stamping);
     invariant(stamp > this.stamp, "the versionstamp of a copy has not risen");

@@ -2,7 +2,6 @@
 import { fileURLToPath } from "node:url";
 import { build, stop } from "esbuild";
 import packageJson from "../../../package.json" with { type: "json" };
-import { nodeOf } from "../../fixtures/package/installed_client.ts";
 import { Child } from "../../fixtures/process/child.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
@@ -50,8 +49,7 @@ export const runtimes: Readonly<Record<string, Runtime>> = {
       },
     });
     await stop();
-    const node = await nodeOf(24);
-    return subjectsOf((name) => [node, `${folder}/${name}.js`]);
+    return subjectsOf((name) => ["node", `${folder}/${name}.js`]);
   },
 };
 

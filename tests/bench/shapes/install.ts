@@ -8,7 +8,6 @@ import {
   sourceFiles,
 } from "../../../lib/pack/package_files.ts";
 import { serversFolder } from "../../connectors/servers/server_program.ts";
-import { nodeOf } from "../../fixtures/package/installed_client.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import type { CollectorBuilds } from "./collector.ts";
 
@@ -46,8 +45,8 @@ export async function installCommand(): Promise<readonly string[]> {
       npm install --prefer-offline --no-audit "./$tarball"
       touch ${mark}`);
   }
-  // This Node.js gives its process to the router, so no launcher stays.
-  return [await nodeOf(24), `${home}/command/node_modules/.bin/conveyor`];
+  // Node.js gives its process to the router, so no launcher stays.
+  return ["node", `${home}/command/node_modules/.bin/conveyor`];
 }
 
 function sourceDigest(): string {

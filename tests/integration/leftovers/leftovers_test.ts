@@ -64,12 +64,6 @@ const bounded = new Set([
 /** An open stream to a sink keeps its records up to `uncommittedBytesMax`. Many paths lead to them. */
 const uncommitted = /^(Object|Uint8Array|string) in variable written\b/;
 
-/**
- * The signal of a finished pull still follows the close of its service, and Node.js 20 never frees the entry
- * for that. Each repeat finishes one pull, so a second entry would be a leak.
- */
-const pullEntry = "WeakRef in EventTarget.<symbol kDependantSignals>";
-
 testOrSkip(
   await new Shell(checkout).lacks("npm"),
   "repeated work leaves no objects, timers or files behind",
@@ -140,8 +134,7 @@ function faultsOf({ name, planted, leftovers }: Place): string[] {
   const faults: string[] = [];
   for (const label of new Set([...planted, ...groups[0]!.keys()])) {
     const counts = groups.map((group) => group.get(label)?.length ?? 0);
-    const allowed = label === pullEntry ? periodRepeats : 0;
-    const leaks = Math.min(...counts) - allowed >= leakMin &&
+    const leaks = Math.min(...counts) >= leakMin &&
       (growth.get(label) ?? 0) >= periods * leakMin;
     if (leaks === planted.includes(label) || uncommitted.test(label)) continue;
     const fault = leaks ? "leaks" : "hides the planted";

@@ -4,10 +4,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { assertEquals } from "@std/assert";
 import { build, type Plugin, stop } from "esbuild";
-import {
-  installClient,
-  nodeOf,
-} from "../../fixtures/package/installed_client.ts";
+import { installClient } from "../../fixtures/package/installed_client.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { ServerProcess } from "../../fixtures/process/server_process.ts";
 import type { Site } from "./repeats.ts";
@@ -30,8 +27,6 @@ export async function startAll(
   stack: AsyncDisposableStack,
 ): Promise<Watched[]> {
   const onNode = await applicationForNode(folder);
-  // The oldest supported release frees the least by itself.
-  const node = await nodeOf(20);
   const ports = [...freePorts(18)];
   const address = (): string => `127.0.0.1:${ports.pop()}`;
 
@@ -136,7 +131,7 @@ export async function startAll(
   const programs = await Promise.all([
     program("operator", deno, `${import.meta.dirname}/operator.ts`),
     program("Deno", deno, `${import.meta.dirname}/application.ts`),
-    program("Node.js", [node], onNode),
+    program("Node.js", ["node"], onNode),
   ]);
   return [...servers, ...programs];
 }

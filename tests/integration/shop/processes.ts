@@ -11,15 +11,16 @@ export type Program = Exclude<Part, "router">;
 
 const roles = { web: "source", services: "service" };
 
+const conveyor = "../bin/conveyor";
+
 export class ShopProcesses implements AsyncDisposable {
   readonly url: string;
   readonly #shell: Shell;
-  readonly #conveyor: string;
   readonly #starts: Record<Part, [command: string, awaited: string]>;
   readonly #jobs = new Map<Part, Job>();
 
-  /** `run` starts a program. Under `node24`, the router has no launcher, so a kill hits the router itself. */
-  constructor(folder: string, database: string, run: string, node24: string) {
+  /** `run` starts a program. The router has no launcher, so a kill hits the router itself. */
+  constructor(folder: string, database: string, run: string) {
     const [grpc, http, web] = freePorts(3);
     this.url = `http://127.0.0.1:${web}/orders`;
     this.#shell = new Shell(folder, {
@@ -29,9 +30,8 @@ export class ShopProcesses implements AsyncDisposable {
       DATABASE_URL: database,
       PORT: `${web}`,
     });
-    this.#conveyor = `${node24} ../bin/conveyor`;
     this.#starts = {
-      router: [`${this.#conveyor} serve --tokens-file tokens`, "is ready"],
+      router: [`${conveyor} serve --tokens-file tokens`, "is ready"],
       services: [`${run} services.ts`, "are ready"],
       web: [`${run} web.ts`, "is open"],
     };
@@ -40,7 +40,7 @@ export class ShopProcesses implements AsyncDisposable {
   async open(): Promise<void> {
     for (const part of parts) await this.start(part);
     await this.#shell.output(
-      `CONVEYOR_BEARER_TOKEN=$(cat ada.token) ${this.#conveyor} apply -f shop.yaml`,
+      `CONVEYOR_BEARER_TOKEN=$(cat ada.token) ${conveyor} apply -f shop.yaml`,
     );
   }
 
@@ -87,7 +87,7 @@ export class ShopProcesses implements AsyncDisposable {
   async createToken(program: Program): Promise<void> {
     const role = roles[program];
     await this.#shell.output(
-      `${this.#conveyor} token create ${program} --role ${role} --tokens-file tokens > new.token
+      `${conveyor} token create ${program} --role ${role} --tokens-file tokens > new.token
       mv new.token ${program}.token`,
     );
   }

@@ -8,7 +8,7 @@ import { Shell } from "../../fixtures/process/shell.ts";
 export const page = "docs/tasks/shop.md";
 
 export interface Runtime {
-  /** The npm package that has the runtime, unless it runs this test. */
+  /** The npm package that has the runtime, unless it is on the PATH. */
   readonly from?: string;
   readonly program: string;
   /** The arguments that run a file together with `probe.js`. */
@@ -18,14 +18,7 @@ export interface Runtime {
 }
 
 export const runtimes: Readonly<Record<string, Runtime>> = {
-  node20: {
-    from: "node@20",
-    program: "node",
-    run: "--expose-gc --import ./probe.js --import tsx",
-    test: "--import tsx --test order.test.ts",
-  },
-  node24: {
-    from: "node@24",
+  node: {
     program: "node",
     run: "--expose-gc --import ./probe.js",
     test: "--test order.test.ts",
@@ -66,7 +59,7 @@ export async function install(folder: string): Promise<string> {
   await new Shell(shop, { npm_config_audit: "false", PATH: pathOf(shop) })
     .output(
       `${await blockUnder(page, "Install")}
-    npm install @types/node@20 typescript@${packageJson.devDependencies.typescript}`,
+    npm install @types/node@26 typescript@${packageJson.devDependencies.typescript}`,
     );
   await Deno.writeTextFile(`${shop}/probe.js`, probe);
   return shop;

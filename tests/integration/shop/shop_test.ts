@@ -1,6 +1,6 @@
 /**
  * Runs the files of docs/shop/ from the installed package. It needs npm's registry. The arguments name
- * the runtimes, and the default is `node20`. With `long`, each shop also outlasts its leases and its
+ * the runtimes, and the default is `node`. With `long`, each shop also outlasts its leases and its
  * credit. With `idle`, it outlasts the ten minutes after which a server closes an idle connection.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
@@ -57,7 +57,7 @@ testOrSkip(
         );
       });
       await t.step("the page's commands work", () => followPage(folder));
-      for (const name of named.length > 0 ? named : ["node20"]) {
+      for (const name of named.length > 0 ? named : ["node"]) {
         await t.step(`under ${name}`, () => runShop(folder, runtimes[name]!));
       }
     }),
@@ -91,7 +91,6 @@ async function runShop(folder: string, runtime: Runtime): Promise<void> {
     folder,
     database.url,
     `${command} ${runtime.run}`,
-    await commandOf(runtimes.node24!),
   );
   const customers = new Customers(shop.url, seededRandom(testSeed));
   const trial = { shop, customers, database };
