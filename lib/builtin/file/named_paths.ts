@@ -1,8 +1,16 @@
 /** Finds the files or folders that the placeholders of a template have named. */
+import { basename, dirname, join } from "node:path";
 import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import { filledIn, hasPlaceholder } from "../../connector/names/template.ts";
 
 const parts = /^\.(.+)\.parts$/s;
+/** A glob for `*.parquet` must not find the parts. */
+export const partEnding = ".part";
+
+/** The hidden folder with the rows that the Parquet file at `path` lacks so far. */
+export function partsFolder(path: string): string {
+  return join(dirname(path), `.${basename(path)}.parts`);
+}
 
 /** The Parquet files whose rows are still in hidden parts, as after a crash. */
 export function pathsWithParts(template: string): readonly string[] {

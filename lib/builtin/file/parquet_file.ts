@@ -20,19 +20,17 @@ import type { FileSinkOptions } from "./definition.ts";
 import { ifFound } from "./disk.ts";
 import { withLock } from "./file_lock.ts";
 import { joinedPartsMax } from "./limits.ts";
+import { partEnding, partsFolder } from "./named_paths.ts";
 import { SinkFolder } from "./sink_folder.ts";
-
-/** A glob for `*.parquet` must not find the parts. */
-const extension = ".part";
 
 export class ParquetFile extends SinkFolder {
   readonly #name: string;
   readonly #parts: string;
 
   constructor(options: FileSinkOptions, stage: StageContext) {
-    super(options, stage, extension);
+    super(options, stage, partEnding);
     this.#name = basename(options.path!);
-    this.#parts = `.${this.#name}.parts`;
+    this.#parts = partsFolder(this.#name);
   }
 
   override add(bytes: Uint8Array): Promise<string> {
@@ -146,7 +144,7 @@ export class ParquetFile extends SinkFolder {
 
   /** In the order of their writing. */
   #listParts(): StoredFile[] {
-    return this.namesIn(this.#parts).filter((name) => name.endsWith(extension))
+    return this.namesIn(this.#parts).filter((name) => name.endsWith(partEnding))
       .sort().flatMap((name) => this.stored(`${this.#parts}/${name}`) ?? []);
   }
 }

@@ -61,3 +61,28 @@ for (const [path, file] of Object.entries(targets)) {
     },
   );
 }
+
+for (const path of ["a.parquet", "{{json.name}}.parquet"]) {
+  testOrSkip(
+    peersMissing,
+    `a run goes on if a kill has left all rows of "${path}" in parts`,
+    async () => {
+      using folder = new OnceFolder()
+        .write("in.jsonl", '{"name":"a","n":1}\n').pipeline({
+          read: { connector: { file: { path: "in.jsonl" } } },
+          write: { connector: { file: { path } } },
+        });
+      await folder.once("--data-dir state");
+      const parts = `${folder.path}/.a.parquet.parts`;
+      Deno.mkdirSync(parts);
+      Deno.renameSync(`${folder.path}/a.parquet`, `${parts}/first.part`);
+      folder.write("in.jsonl", '{"name":"a","n":2}\n', true);
+      await folder.once("--data-dir state");
+      const rows = "select n from 'a.parquet' order by n";
+      assertEquals(
+        JSON.parse(await peers(folder.path, "query", rows)),
+        [[1], [2]],
+      );
+    },
+  );
+}

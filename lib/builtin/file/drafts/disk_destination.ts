@@ -1,6 +1,6 @@
 /** Publishes drafts by renaming them. The folder of a sink stays as it is, and so does a link to a file. */
 import { existsSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname } from "node:path";
 import type { BinaryInput } from "../../../formats/binary_format.ts";
 import {
   grantedPath,
@@ -9,7 +9,12 @@ import {
 import { hasPlaceholder } from "../../../connector/names/template.ts";
 import { type FileSinkOptions, fixedFolder } from "../definition.ts";
 import { diskError, ifFound, keepRights, readAt } from "../disk.ts";
-import { namedPaths } from "../named_paths.ts";
+import {
+  namedPaths,
+  partEnding,
+  partsFolder,
+  pathsWithParts,
+} from "../named_paths.ts";
 import type { Destination, NewFile } from "./destination.ts";
 import { draftEnding } from "./options.ts";
 import { syncFolder } from "../../../base/folders.ts";
@@ -65,16 +70,19 @@ export class DiskDestination implements Destination {
     return Promise.resolve(diskInput(name));
   }
 
+  /** After a crash, all rows of a Parquet file can still be in its parts. */
   hasBytes(name: string): boolean {
-    return !!ifFound(() => Deno.statSync(name))?.size;
+    return !!ifFound(() => Deno.statSync(name))?.size ||
+      !!ifFound(() => [...Deno.readDirSync(partsFolder(name))])
+        ?.some((part) => part.name.endsWith(partEnding));
   }
 
   targets(template: string): readonly string[] {
     const end = template.endsWith("/") ? "/" : "";
-    return namedPaths(template.slice(0, -end.length || undefined)).map((it) =>
-      it + end
-    )
+    const visible = namedPaths(template.slice(0, -end.length || undefined))
+      .map((it) => it + end)
       .filter((path) => !basename(path).startsWith(".") && existsSync(path));
+    return [...new Set([...visible, ...end ? [] : pathsWithParts(template)])];
   }
 
   *list(folder: string, below = ""): Generator<string> {
@@ -109,8 +117,7 @@ export class DiskDestination implements Destination {
     for (const name of old) ifFound(() => Deno.removeSync(name));
     // A later run would add the hidden rows that a crash has left beside a Parquet file.
     for (const name of names) {
-      const parts = join(dirname(name), `.${basename(name)}.parts`);
-      ifFound(() => Deno.removeSync(parts, { recursive: true }));
+      ifFound(() => Deno.removeSync(partsFolder(name), { recursive: true }));
     }
     const folders = new Set([...names, ...old].map((name) => dirname(name)));
     for (const folder of folders) await syncFolder(folder);
