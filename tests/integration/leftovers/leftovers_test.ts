@@ -47,6 +47,8 @@ const bounded = new Set([
   "PipelineTraffic.#points", // historyMs
   "StageTraffic.#points", // historyMs
   "ProblemHistory.#ended", // problemsListedMax
+  "Rate.#arrivals", // rhythmArrivalsMax
+  "ReplayJobs.#jobs", // endedReplaysKept
   "Offers.#offers", // offersMax
   "Resent.kept", // uncommittedBytesMax
   "Connection.#encoder", // headerTableBytes
