@@ -81,7 +81,7 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
           '{"n":1,"n":2}',
           '{\n"n":2}',
         ])).join(),
-        /^ok,.*JSON object.*mapper_parsing_exception.*Duplicate field.*,ok$/,
+        /^ok,.*JSON object.*mapper_parsing_exception.*Duplicate Object property.*,ok$/,
       );
       assertEquals(await server.documents("a"), ['{"n":1}', '{"n":2}']);
       assertEquals(await check(), []);

@@ -56,7 +56,9 @@ export class OpenSearch implements AsyncDisposable {
     await handOver(folder);
     this.#process = new JavaServer(folder, [
       classes,
-      "-Djava.security.manager=allow",
+      `-javaagent:${copy}/agent/opensearch-agent.jar`,
+      "-XX:+AllowArchivingWithJavaAgent",
+      "--add-opens=java.base/java.nio=ALL-UNNAMED",
       "-Dlog4j2.disable.jmx=true",
       `-Dopensearch.path.home=${copy}`,
       `-Dopensearch.path.conf=${copy}/config`,
