@@ -1,7 +1,6 @@
 /** Counts what idle pipelines cost in a minute, with an open dashboard. Half follow a file, and half have a port. */
 import { assert, assertEquals } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
-import { lagLookMs } from "../../../lib/hosting/limits.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
 import {
@@ -23,15 +22,16 @@ interface Counts {
 async function countsOf(
   { process }: HostedRouter,
   http: string,
-): Promise<Counts> {
+): Promise<Counts & { steady: number }> {
   const printed = () =>
-    process.lines.flatMap((line) => /^Messages: (\d+)/.exec(line)?.[1] ?? []);
+    process.lines.filter((line) => line.startsWith("Messages: "));
   const { length } = printed();
   process.signal("SIGUSR2");
   await until(() => printed().length > length);
   const metrics = await (await fetch(`http://${http}/metrics`)).text();
   const writes = Number(/applied_index (\d+)/.exec(metrics)![1]);
-  return { messages: Number(printed().at(-1)), writes };
+  const [messages, steady] = printed().at(-1)!.match(/\d+/g)!.map(Number);
+  return { messages: messages!, writes, steady: steady! };
 }
 
 /** The first port is for the dashboard. Each other one stands for two pipelines. */
@@ -65,8 +65,11 @@ async function idleMinute([own, ...ports]: readonly number[]): Promise<Counts> {
   const watching = (async () => {
     while (!(await page.read()).done);
   })();
-  // The last records still cause a cursor, and one measurement of their lag.
-  await pause(lagLookMs);
+  // The last records still cause a cursor, and measurements of the lag of each file.
+  await until(
+    async () => (await countsOf(router, http)).steady === ports.length,
+    { pollMs: 500 },
+  );
   const before = await countsOf(router, http);
   await pause(60_000);
   const after = await countsOf(router, http);
