@@ -83,6 +83,6 @@ testOrSkip(
         }
       }
       assertEquals(faults, []);
-      assertEquals([files.length, compared], [24, 3 * 80]);
+      assertEquals([files.length, compared], [25, 3 * 83]);
     }),
 );
