@@ -54,6 +54,13 @@ async function checkState(
     }
   });
 
+  // The stored schedule is overdue, so its record can come at any time before this step.
+  await t.step("goes on at the cursor of a function", async () => {
+    await said(router, "trigger", "polls");
+    await untilEqual(router, () => keys.length > 0, true);
+    assertEquals(ids(), ["run 2"]);
+  });
+
   await t.step(
     "opens on_error: test as block, and takes its file",
     async () => {
@@ -66,12 +73,6 @@ async function checkState(
       await router.apply(await said(router, "get", "tested"));
     },
   );
-
-  await t.step("goes on at the cursor of a function", async () => {
-    await said(router, "trigger", "polls");
-    await untilEqual(router, () => keys.length > 0, true);
-    assertEquals(ids(), ["run 2"]);
-  });
 
   await t.step("goes on at the offset of a producer", async () => {
     await push(router, "orders", 2, { id: "refused" }, { id: "order 3" });
