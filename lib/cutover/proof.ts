@@ -43,7 +43,7 @@ export function voidingOf(proof: Basis, now: Basis): string | undefined {
   return copied ? `a gap or a new copy has touched ${copied}` : undefined;
 }
 
-/** Says where someone has dropped or disabled the guard. A partition that has come or gone is only a doubt. */
+/** Says where someone has dropped or disabled the guard. A partition that has come or gone gives only a warning. */
 export function breachOf(
   before: Guard | undefined,
   now: Guard,

@@ -86,7 +86,7 @@ export class CsvBlock implements LineMaker {
       else {
         isQuoted = at > first && view.getUint8(at - 1) === quote;
         hasEmptyText ||= isQuoted;
-        // A total can begin with `""`, which `CsvDoubts` does not look for.
+        // A total can begin with `""`, which `CsvWarnings` does not look for.
         if (isQuoted && k === 0 || !this.#columns[k]!.isNamed) {
           return this.#undo(before);
         }

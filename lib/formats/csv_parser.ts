@@ -12,7 +12,7 @@ import type { Log } from "../base/log.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
 import { CsvBlock } from "./csv_block.ts";
-import { CsvDoubts } from "./csv_doubts.ts";
+import { CsvWarnings } from "./csv_warnings.ts";
 import { shortFault, surplusFault, unnamedFault } from "./csv_faults.ts";
 import type { CsvFields, Dialect, QuoteEscape } from "./csv_fields.ts";
 import { CsvLines } from "./csv_lines.ts";
@@ -58,12 +58,12 @@ export class CsvParser implements LineParser {
   #headerFault: string | undefined;
   /** The place after the last name. */
   #required = 0;
-  #doubts: CsvDoubts | undefined;
+  #tableWarnings: CsvWarnings | undefined;
   #row: CsvLines | undefined;
   /** The tries of the present row that have failed. The third try repeats the first, to report its fault. */
   #tries = 0;
   /** True in a file from Spark whose start does not show its escape, until a row has caused the warning. */
-  #doubtsBackslashes: boolean;
+  #checksBackslashes: boolean;
   readonly #warnings = new Set<string>();
 
   constructor(
@@ -84,7 +84,7 @@ export class CsvParser implements LineParser {
       isSpaced: false,
     };
     this.#escape = quote_escape ?? (this.#isTsv ? "quote" : undefined);
-    this.#doubtsBackslashes = isOfSpark && quote_escape === undefined;
+    this.#checksBackslashes = isOfSpark && quote_escape === undefined;
     if (columns) this.#setNames(columns);
   }
 
@@ -110,7 +110,7 @@ export class CsvParser implements LineParser {
   }
 
   add(line: Line): Position | void {
-    if (this.#doubtsBackslashes) this.#checkBackslashes(line);
+    if (this.#checksBackslashes) this.#checkBackslashes(line);
     if (!this.#row && (this.#skips(line) || this.#addUsual(line))) return;
     if (this.#headerFault !== undefined) {
       return this.#refuseLine(line, this.#headerFault);
@@ -142,7 +142,7 @@ export class CsvParser implements LineParser {
   #checkBackslashes(line: Line): void {
     if (!bytesIn(line.text).includes(0x5c)) return;
     if (!/".*\\\\/.test(line.toString())) return;
-    this.#doubtsBackslashes = false;
+    this.#checksBackslashes = false;
     this.#warnOnce(
       "A cell keeps its doubled backslashes",
       { line: line.line },
@@ -165,7 +165,7 @@ export class CsvParser implements LineParser {
     const { view, start, end } = line.text;
     if (!this.#lacksHeader) {
       const isBlank = trimmedStart(view, start, end) === end;
-      if (isBlank && this.#doubts) this.#doubts.isAfterGap = true;
+      if (isBlank && this.#tableWarnings) this.#tableWarnings.isAfterGap = true;
       return isBlank;
     }
     const text = line.toString();
@@ -178,7 +178,7 @@ export class CsvParser implements LineParser {
   #skipsBelowHeader(top: CsvTop, line: Line): boolean {
     const text = line.toString();
     if (text.trim() === "") {
-      return top.isSetOff = this.#doubts!.isAfterGap = true;
+      return top.isSetOff = this.#tableWarnings!.isAfterGap = true;
     }
     this.#judgeTop(top, text);
     return line.byte <= this.#fromByte;
@@ -214,12 +214,12 @@ export class CsvParser implements LineParser {
     const hasEscapes = this.#tries > 0 ||
       this.#escape === "backslash" && bytesIn(line.text).includes(0x5c);
     if (hasEscapes) return false;
-    if (this.#doubts!.mayBeHeader(line.text, this.#form.delimiter)) {
+    if (this.#tableWarnings!.mayBeHeader(line.text, this.#form.delimiter)) {
       return false;
     }
     const { lines } = this.#out;
     if (lines instanceof CsvBlock && lines.addLine(line.text, this.#form)) {
-      this.#doubts!.addUsual(line, this.#dialect, this.#form);
+      this.#tableWarnings!.addUsual(line, this.#dialect, this.#form);
       this.#out.endLine!(line);
       return true;
     }
@@ -230,7 +230,7 @@ export class CsvParser implements LineParser {
       payload.length = before;
       return false;
     }
-    this.#doubts!.addUsual(line, this.#dialect, this.#form);
+    this.#tableWarnings!.addUsual(line, this.#dialect, this.#form);
     this.#out.endRow(line, undefined, cells);
     return true;
   }
@@ -334,7 +334,7 @@ export class CsvParser implements LineParser {
     end: Line,
   ): string | undefined {
     if (fields.length > 1 && fields.every((field) => field === "")) {
-      return void (this.#doubts!.isAfterGap = true);
+      return void (this.#tableWarnings!.isAfterGap = true);
     }
     const lacking = this.#required - fields.length;
     if (lacking > 0) {
@@ -352,7 +352,7 @@ export class CsvParser implements LineParser {
     if (fault !== undefined) return fault;
     const { lines } = this.#out;
     if (lines instanceof CsvBlock && lines.addFields(fields, emptyTexts)) {
-      this.#doubts!.add(fields.map((field) => field.trim()), end.line);
+      this.#tableWarnings!.add(fields.map((field) => field.trim()), end.line);
       return void this.#out.endLine!(end);
     }
     let json = "";
@@ -365,7 +365,7 @@ export class CsvParser implements LineParser {
       const name = JSON.parse(this.#members[at]!.slice(0, -1));
       empty.push([name, !emptyTexts.has(at)]);
     }
-    this.#doubts!.add(fields.map((field) => field.trim()), end.line);
+    this.#tableWarnings!.add(fields.map((field) => field.trim()), end.line);
     this.#out.payload.text(`{${json}}`);
     this.#out.endRow(end, undefined, cellMark(empty));
     return undefined;
@@ -378,8 +378,13 @@ export class CsvParser implements LineParser {
       `${JSON.stringify(name)}:`
     );
     this.#required = names.findLastIndex((name) => name !== "") + 1;
-    this.#doubts = new CsvDoubts(this.#out, names, header, this.#fromByte);
-    this.#doubts.titleLines = this.#options.titleLines;
+    this.#tableWarnings = new CsvWarnings(
+      this.#out,
+      names,
+      header,
+      this.#fromByte,
+    );
+    this.#tableWarnings.titleLines = this.#options.titleLines;
     this.#out.columns?.(names);
     const delimiter = this.#dialect.delimiter!.charCodeAt(0);
     if (delimiter > 127 || delimiter === 0x22) return;

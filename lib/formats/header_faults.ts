@@ -3,7 +3,7 @@
 import { quote } from "../base/errors.ts";
 import { advised, ofSource } from "../base/problem.ts";
 import { arePeriods } from "./header_names.ts";
-import { isValue, isWord } from "./table_doubts.ts";
+import { isValue, isWord } from "./table_warnings.ts";
 
 type Cells = readonly string[];
 

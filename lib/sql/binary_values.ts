@@ -44,8 +44,8 @@ export class BinaryValues {
         if (texts.some(isHex)) records++;
         else rows.cells.setJson(column, i, JSON.stringify(hex));
       }
-      if (records === 0) rows.doubts.delete(column);
-      else rows.doubts.set(column, { warning: hexWarning, records });
+      if (records === 0) rows.warnings.delete(column);
+      else rows.warnings.set(column, { warning: hexWarning, records });
     }
   }
 

@@ -47,7 +47,7 @@ export class FieldWarnings {
     for (const [name, records] of rows.unknownFields) {
       warnings.add(computedField, name, records, { table });
     }
-    for (const [{ name }, { warning: text, records }] of rows.doubts) {
+    for (const [{ name }, { warning: text, records }] of rows.warnings) {
       warnings.add({ kind: "changed", text }, name, records, { table });
     }
     for (const [{ name }, records] of rows.rounded) {

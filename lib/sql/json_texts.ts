@@ -15,16 +15,16 @@ export function castJsonTexts(rows: Rows, atSource: DataType): void {
     const cast = kind === "json" && column.isText
       ? JSON.stringify
       : kind === "string" && isJsonColumn(column) && documentIn;
-    if (isJsonColumn(column)) rows.doubts.delete(column);
+    if (isJsonColumn(column)) rows.warnings.delete(column);
     if (cast) castStrings(rows, column, cast);
   }
 }
 
 /** For other sources. A column of text, such as one of CSV, can hold an object or an array only as its text. */
 export function castDocuments(rows: Rows, atSource: DataType): void {
-  for (const column of rows.doubts.keys().filter(isJsonColumn)) {
+  for (const column of rows.warnings.keys().filter(isJsonColumn)) {
     if (announcedFor(atSource, column, rows.table).kind !== "string") continue;
-    rows.doubts.delete(column);
+    rows.warnings.delete(column);
     castStrings(
       rows,
       column,

@@ -18,7 +18,7 @@ import { deleteRefusal, refuseTombstone } from "../connector/sink/removals.ts";
 import { encodingFault } from "../connector/sink/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { FlatFields, unavailable } from "./flat_fields.ts";
-import { bytesDoubt, documentDoubt } from "./doubts.ts";
+import { bytesWarning, documentWarning } from "./text_warnings.ts";
 import { jsonNullsName } from "./json_nulls.ts";
 import { type Member, payloadOf, placeStrays } from "./members.ts";
 import {
@@ -50,7 +50,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   /** The fields that need a new column, or that the table computes, each with the number of its records. */
   readonly unknownFields: Map<string, number> = new Map();
   /** The columns with texts that the server may misread, each with a warning and the number of records. */
-  readonly doubts: Map<Column, { warning: string; records: number }> =
+  readonly warnings: Map<Column, { warning: string; records: number }> =
     new Map();
   /** The columns that round values, each with the number of records. */
   readonly rounded: Map<Column, number> = new Map();
@@ -364,11 +364,13 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   }
 
   #checkText(column: Column, value: unknown): void {
-    const warning = column.isBytes ? bytesDoubt(value) : documentDoubt(value);
+    const warning = column.isBytes
+      ? bytesWarning(value)
+      : documentWarning(value);
     if (!warning) return;
-    const doubt = this.doubts.get(column);
-    if (doubt) doubt.records++;
-    else this.doubts.set(column, { warning, records: 1 });
+    const counted = this.warnings.get(column);
+    if (counted) counted.records++;
+    else this.warnings.set(column, { warning, records: 1 });
   }
 
   #checkDigits(

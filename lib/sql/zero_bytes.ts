@@ -30,7 +30,7 @@ export function handleZeroBytes(rows: Rows, removes: boolean): void {
     });
     if (found.length === 0) continue;
     if (removes) {
-      rows.doubts.set(column, { warning: removed, records: found.length });
+      rows.warnings.set(column, { warning: removed, records: found.length });
     } else rows.refuse(found, refusal(column.name));
   }
 }

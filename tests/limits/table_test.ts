@@ -6,7 +6,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { readPipelines } from "../../lib/apply/pipeline_file.ts";
 import { sheetColumnsMax } from "../../lib/formats/limits.ts";
-import { TableDoubts } from "../../lib/formats/table_doubts.ts";
+import { TableWarnings } from "../../lib/formats/table_warnings.ts";
 import { pipelineStagesMax } from "../../lib/records/limits.ts";
 import { statedLimits } from "../fixtures/manual/limits_page.ts";
 import { largeTrials, smallTrials } from "./trials/all.ts";
@@ -37,9 +37,9 @@ Deno.test("a row of a sparse table is not compared with the empty columns", () =
       return Reflect.get(cells, name);
     },
   });
-  const doubts = new TableDoubts({ warn: () => {} }, names, false);
-  doubts.add(["key", "1"], 0);
-  for (const line of range(100)) doubts.add(row, line);
+  const warnings = new TableWarnings({ warn: () => {} }, names, false);
+  warnings.add(["key", "1"], 0);
+  for (const line of range(100)) warnings.add(row, line);
   assert(looks < 100 * 100, `${looks} looks`);
 });
 

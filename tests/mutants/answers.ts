@@ -7,7 +7,11 @@ const job = "connectors/http/answers";
 export const answerMutants: readonly Mutant[] = [{
   name: "answers: a 200 with a failure is an ack",
   job,
-  edits: [{ file: sender, from: "doubt === undefined", to: "answer.ok" }],
+  edits: [{
+    file: sender,
+    from: "hiddenFailure === undefined",
+    to: "answer.ok",
+  }],
 }, {
   name: "answers: a POST is sent again after a 303",
   job,

@@ -134,7 +134,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "csv stores a shifted row",
-  job: "lib/formats/table_doubts",
+  job: "lib/formats/table_warnings",
   filter: "stray comma",
   edits: [{
     file: "lib/formats/csv_faults.ts",
@@ -143,9 +143,9 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "csv passes on a late total without a warning",
-  job: "lib/formats/table_doubts",
+  job: "lib/formats/table_warnings",
   edits: [{
-    file: "lib/formats/csv_doubts.ts",
+    file: "lib/formats/csv_warnings.ts",
     from: "labelStarts.has(startAt(view, at))",
     to: "false",
   }],
@@ -337,7 +337,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "lib/builtin/kafka/sink",
   filter: "no other message",
   edits: [{
-    file: "lib/builtin/kafka/doubts.ts",
+    file: "lib/builtin/kafka/in_doubt_writes.ts",
     from: "crc32cIn(out.view, starts[i]!, ends[i]!)",
     to: "0",
   }],
@@ -346,7 +346,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "lib/builtin/kafka/sink",
   filter: "newest message",
   edits: [{
-    file: "lib/builtin/kafka/doubts.ts",
+    file: "lib/builtin/kafka/in_doubt_writes.ts",
     from: "if (isPreceded) this",
     to: "if (false) this",
   }],

@@ -107,7 +107,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: "!isData(names, below)",
     to: "true",
   }],
-  job: "lib/formats/table_doubts",
+  job: "lib/formats/table_warnings",
   filter: "looks like data",
 }, {
   name: "files: the first row of a sheet becomes its header",
@@ -116,7 +116,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: "if (!columns) this.#requireHeader(rows, end);",
     to: "",
   }],
-  job: "lib/formats/table_doubts",
+  job: "lib/formats/table_warnings",
   filter: "looks like data",
 }, {
   name: "files: a repeated header is stored",
@@ -125,7 +125,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: "return repeats ?",
     to: "return false ?",
   }],
-  job: "lib/formats/table_doubts",
+  job: "lib/formats/table_warnings",
   filter: "a repeated header",
 }, {
   name: "files: one page stands for all",

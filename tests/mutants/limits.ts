@@ -132,7 +132,7 @@ const faults: readonly (readonly [
   [
     "each row of a sparse table walks all columns",
     "limits/table",
-    "lib/formats/table_doubts.ts",
+    "lib/formats/table_warnings.ts",
     "this.#full.some((at) => !cells[at])",
     "this.#columns.some((_, at) => !cells[at] && this.#full.includes(at))",
     "sparse table",

@@ -124,7 +124,7 @@ export const tableMutants: readonly Mutant[] = [
     "the document of a cell becomes a string",
     steps,
     "sql/table_keeper.ts",
-    "rows.doubts.keys().some(isJsonColumn)",
+    "rows.warnings.keys().some(isJsonColumn)",
     "false",
   ),
   mutant(

@@ -10,7 +10,7 @@ import {
   ignoresUnknownFields,
   isOn,
 } from "./definition.ts";
-import type { Doubts } from "./doubts.ts";
+import type { WarningCounts } from "./warning_counts.ts";
 import type { Column } from "./table.ts";
 import { checkOfType, type Dialect, roundingOfType } from "./value_checks.ts";
 
@@ -27,7 +27,7 @@ export type RequireFit = (
 export class Fits {
   /** For each column that takes values, its check. Null if only a null needs one. */
   readonly checks: Map<string, RequireFit | null> = new Map();
-  readonly #doubts: Doubts;
+  readonly #warningCounts: WarningCounts;
   readonly #options: ClickHouseOptions;
   /** The types of the columns that have neither null nor a default. */
   readonly #notNullable = new Map<string, string>();
@@ -38,9 +38,9 @@ export class Fits {
     options: ClickHouseOptions,
     columns: readonly Column[],
     dialect: Dialect,
-    doubts: Doubts,
+    warningCounts: WarningCounts,
   ) {
-    this.#doubts = doubts;
+    this.#warningCounts = warningCounts;
     this.#options = options;
     for (const column of columns.filter(({ isComputed }) => !isComputed)) {
       const { name, type, defaultSql } = column, lower = name.toLowerCase();
@@ -97,7 +97,7 @@ export class Fits {
         ? "must have no null"
         : check?.(json, start, end);
       if (rule === undefined) {
-        if (rounds?.(json, start, end)) this.#doubts.add(rounded, name);
+        if (rounds?.(json, start, end)) this.#warningCounts.add(rounded, name);
         return false;
       }
       const found = quote(textIn(json.bytes, start, end).replace(/^"|"$/g, ""));

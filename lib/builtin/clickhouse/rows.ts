@@ -15,7 +15,7 @@ import {
 } from "../../connector/sink/removals.ts";
 import type { Encode } from "../../connector/sink/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
-import type { Doubts } from "./doubts.ts";
+import type { WarningCounts } from "./warning_counts.ts";
 import { Fits } from "./fits.ts";
 import type { Column, Table } from "./table.ts";
 import type { Dialect } from "./value_checks.ts";
@@ -24,9 +24,9 @@ export function rowEncoder(
   options: ClickHouseOptions,
   { engine, columns: tableColumns }: Pick<Table, "engine" | "columns">,
   dialect: Dialect,
-  doubts: Doubts,
+  warningCounts: WarningCounts,
 ): Encode {
-  const encode = plainEncoder(options, tableColumns, dialect, doubts);
+  const encode = plainEncoder(options, tableColumns, dialect, warningCounts);
   const fields = [...options.columns?.values() ?? [payloadJson]];
   const key = engine.includes("Replacing")
     ? tableColumns.filter(({ isKey }) => isKey)
@@ -52,10 +52,10 @@ function plainEncoder(
   options: ClickHouseOptions,
   tableColumns: readonly Column[],
   dialect: Dialect,
-  doubts: Doubts,
+  warningCounts: WarningCounts,
 ): Encode {
   const { columns, id_column: idColumn } = options;
-  const fits = new Fits(options, tableColumns, dialect, doubts);
+  const fits = new Fits(options, tableColumns, dialect, warningCounts);
   if (columns === undefined) {
     return idColumn === undefined
       ? wholePayload(fits)
@@ -72,7 +72,7 @@ function plainEncoder(
       requireFit: fits.checks.get(name),
     }),
   );
-  const { emptyColumns } = doubts;
+  const { emptyColumns } = warningCounts;
   if (options.unknown_fields !== "ignore") {
     for (const name of columns.keys()) emptyColumns.add(name);
   }

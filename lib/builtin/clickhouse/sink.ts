@@ -29,7 +29,7 @@ import {
   ignoresUnknownFields,
   settingWarnings,
 } from "./definition.ts";
-import { Doubts } from "./doubts.ts";
+import { WarningCounts } from "./warning_counts.ts";
 import { clickHouseTableAgeMs } from "./limits.ts";
 import { rowEncoder } from "./rows.ts";
 import { ClickHouse, noRows, type Rehearsal, ViewError } from "./server.ts";
@@ -130,7 +130,7 @@ class Inserts {
   readonly #options: ClickHouseOptions;
   readonly #dialect: Dialect;
   readonly #warnings: ValueWarnings;
-  readonly #doubts = new Doubts();
+  readonly #warningCounts = new WarningCounts();
   readonly #targetKeys: TargetKeys | undefined;
   #table!: Table;
   /** Undefined until it is read for `#table`. */
@@ -163,18 +163,18 @@ class Inserts {
     const { selects, key } = this.#behind ??= await this.#lookBehind();
     await this.#targetKeys?.note(key, this.#table.name);
     const encode = this.#encode;
-    this.#doubts.take(0);
+    this.#warningCounts.take(0);
     let sent: readonly number[] = [];
     const failures = await writeEncoded(batch, encode, async (rows) => {
       sent = rows.indexes;
-      const doubts = this.#doubts.take(sent.length);
+      const warnings = this.#warningCounts.take(sent.length);
       for (const select of selects) {
         await this.#server.rehearse(select, { ...call, body: rows.bytes });
       }
       const refusals = await this.#insert(batch, rows, !!key?.length, call);
       if (refusals.length > 0) return refusals;
-      for (const doubt of doubts) {
-        this.#warnings.add(...doubt, { table: this.#table.name });
+      for (const warning of warnings) {
+        this.#warnings.add(...warning, { table: this.#table.name });
       }
       return [];
     });
@@ -242,7 +242,7 @@ class Inserts {
         this.#options,
         table,
         this.#dialect,
-        this.#doubts,
+        this.#warningCounts,
       );
       this.#warnings.clear();
     }

@@ -5,8 +5,8 @@
 import type { Log } from "../../base/log.ts";
 import { digest } from "../../connector/digest.ts";
 import {
-  type Doubts,
   type Entry,
+  type ListingWarnings,
   ReadSpans,
 } from "../../connector/files/read_spans.ts";
 import type { FileSettings } from "./definition.ts";
@@ -83,7 +83,7 @@ export class ClosedFiles {
   }
 
   /** Takes all matching files that the cursor does not name, and forgets the others. */
-  async compare(files: AsyncIterable<FoundFile>): Promise<Doubts> {
+  async compare(files: AsyncIterable<FoundFile>): Promise<ListingWarnings> {
     const byId = new Map<string, Closed>();
     if (this.text !== "" || this.#byId.size > 0) {
       for await (const file of files) {

@@ -4,7 +4,7 @@
  */
 import { messageOf } from "../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../connector/contract.ts";
-import { reportDoubts } from "../../connector/files/listing_doubts.ts";
+import { reportWarnings } from "../../connector/files/listing_warnings.ts";
 import { compressionOfName } from "../../formats/format.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSettings } from "./definition.ts";
@@ -130,8 +130,8 @@ export class FileFinder implements Disposable {
       if (isOver && !files.has(id)) this.parked.delete(id);
     }
     const unnamed = [...files.values()].filter(({ id }) => !this.#isNamed(id));
-    const doubts = await this.closed.compare(inTurns(unnamed));
-    yield* reportDoubts(doubts, "files", stage);
+    const warnings = await this.closed.compare(inTurns(unnamed));
+    yield* reportWarnings(warnings, "files", stage);
     let fresh = [
       ...this.#held.values().map(({ found }) => found),
       ...unnamed.filter((file) =>

@@ -10,7 +10,7 @@ import {
 } from "../../connector/http/http_answer.ts";
 import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import type { HttpSinkOptions } from "./definition.ts";
-import { doubtOf } from "./doubtful_answer.ts";
+import { hiddenFailureOf } from "./hidden_failure.ts";
 import { unansweredKeysMax } from "./limits.ts";
 
 /** Sends one request. `key` is its idempotency key. */
@@ -59,10 +59,10 @@ export class Sender {
     const isStored = this.#options.stored_statuses.includes(answer.status);
     if (!isStored && !answer.ok) throw this.#failure(answer, key, keys.length);
     this.#unanswered.delete(key);
-    const doubt = isStored ? undefined : doubtOf(answer, body);
-    if (doubt === undefined) return undefined;
+    const hiddenFailure = isStored ? undefined : hiddenFailureOf(answer, body);
+    if (hiddenFailure === undefined) return undefined;
     return advised(
-      answerError(answer, Code.InvalidArgument, doubt),
+      answerError(answer, Code.InvalidArgument, hiddenFailure),
       `If the server stores records with such an answer, set ${
         storedOption(answer)
       }`,

@@ -20,14 +20,14 @@ export async function syncWarning(
     return `${need}: set "monitoring" to have this checked`;
   }
   using client = new HttpClient({ tls });
-  const doubts = await Promise.all(
-    monitoring.map((url) => doubtsAbout(new URL("/jsz", url), client)),
+  const warnings = await Promise.all(
+    monitoring.map((url) => warningsAbout(new URL("/jsz", url), client)),
   );
-  const text = doubts.flat().join("; ");
+  const text = warnings.flat().join("; ");
   return text === "" ? undefined : `${need}: ${text}`;
 }
 
-async function doubtsAbout(
+async function warningsAbout(
   url: URL,
   client: HttpClient,
 ): Promise<readonly string[]> {

@@ -3,7 +3,11 @@ import type { ConveyorError } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { SessionCall } from "../../connector/connection/session_writer.ts";
 import { encodingFault } from "../../connector/sink/write_encoded.ts";
-import { type Doubt, type Doubts, fingerprint } from "./doubts.ts";
+import {
+  fingerprint,
+  type InDoubtWrite,
+  type InDoubtWrites,
+} from "./in_doubt_writes.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
 import { partitionKey } from "./produce_request.ts";
 import { chunkOf, type Sized } from "./produce_rules.ts";
@@ -17,7 +21,7 @@ export interface Backlog {
   /** Names the topic and the partition. */
   readonly key: string;
   /** A chunk with `doubt` was sent by an earlier write. */
-  readonly chunks: (Sized & { readonly doubt?: Doubt })[];
+  readonly chunks: (Sized & { readonly doubt?: InDoubtWrite })[];
   /** Why the last attempt at the first chunk failed. */
   failure?: unknown;
   /** True if the broker may have stored that chunk anyway. */
@@ -35,7 +39,7 @@ export function backlogsOf(
   [topic, records]: Target,
   batch: BatchView,
   messages: OutgoingMessages,
-  doubts: Doubts,
+  doubts: InDoubtWrites,
   { refuse }: SessionCall,
 ): Backlog[] {
   const byPartition = new Map<number, number[]>();

@@ -4,7 +4,7 @@
  * until the bad message fails alone.
  *
  * A producer that has failed must not be used again. The broker may have its last chunk, and would
- * drop other messages with the same numbers. `Doubts` keeps those numbers for the retry.
+ * drop other messages with the same numbers. `InDoubtWrites` keeps those numbers for the retry.
  */
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
@@ -16,7 +16,7 @@ import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import { type Backlog, backlogsOf } from "./backlogs.ts";
 import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
-import { type Doubts, fingerprint } from "./doubts.ts";
+import { fingerprint, type InDoubtWrites } from "./in_doubt_writes.ts";
 import { produceWhileLeading, replaces } from "./leader_watch.ts";
 import {
   kafkaCutsMax,
@@ -44,7 +44,7 @@ export class IdempotentProducer {
   readonly #topics: SinkTopics;
   readonly #retentions: Retentions;
   readonly #keys: TopicKeys;
-  readonly #doubts: Doubts;
+  readonly #doubts: InDoubtWrites;
   /** The next sequence number of each partition. */
   readonly #sequences = new Map<string, number>();
   /** The memory for the messages of a batch. */
@@ -58,7 +58,7 @@ export class IdempotentProducer {
     topics: SinkTopics,
     retentions: Retentions,
     keys: TopicKeys,
-    doubts: Doubts,
+    doubts: InDoubtWrites,
   ) {
     this.#options = options;
     this.#topics = topics;

@@ -14,7 +14,7 @@ import {
 import { Shared } from "../../connector/connection/shared.ts";
 import type { SinkDriver } from "../../connector/contract.ts";
 import type { SinkOptions } from "./definition.ts";
-import { Doubts } from "./doubts.ts";
+import { InDoubtWrites } from "./in_doubt_writes.ts";
 import { IdempotentProducer, newIdentity } from "./idempotent_producer.ts";
 import { Retentions } from "./retentions.ts";
 import { SinkTopics } from "./sink_topics.ts";
@@ -39,7 +39,8 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     const topics = new SinkTopics(options), retentions = new Retentions();
     const keys = new TopicKeys(options, targetKeys);
     const { brokers, tls, sasl, oauth, oauth_extensions, msk_iam } = options;
-    const { verify_hostname: verifiesName } = options, doubts = new Doubts();
+    const { verify_hostname: verifiesName } = options,
+      doubts = new InDoubtWrites();
     const server = `Kafka at ${brokers.join(", ")}`;
     const clients = joinPool(
       pools,

@@ -10,8 +10,8 @@
 import { beginning, type Position } from "../../formats/row.ts";
 import { digest } from "../../connector/digest.ts";
 import {
-  type Doubts,
   type Entry,
+  type ListingWarnings,
   ReadSpans,
 } from "../../connector/files/read_spans.ts";
 import type { ListedObject } from "./bucket.ts";
@@ -41,7 +41,7 @@ function entryOf(version: string): Entry {
 }
 
 export interface ListingEnd {
-  readonly doubts: Doubts;
+  readonly warnings: ListingWarnings;
   /** The versions that were begun or skipped, and are gone. */
   readonly lost: readonly string[];
   /** False if the listing may have hidden unread objects. The next one shows them. */
@@ -115,14 +115,14 @@ export class ObjectCursor {
   /** Ends a complete listing, and forgets the objects that were deleted or overwritten. */
   endListing(): ListingEnd {
     const { text, isExact: wasExact } = this.#older;
-    const doubts = this.#older.endListing();
+    const warnings = this.#older.endListing();
     const owed = new Set(this.#skipped);
     if (this.#begun) owed.add(this.#begun.version);
     const lost = [...owed.difference(this.#seen)];
     this.#seen.clear();
     for (const version of lost) this.#forget(version);
     if (text !== this.#older.text) this.#text = undefined;
-    return { doubts, lost, wasExact };
+    return { warnings, lost, wasExact };
   }
 
   /** Keeps an object unread while newer ones are read. Returns false if there are too many. */

@@ -20,7 +20,7 @@ import type {
 import { FileRecords } from "../../connector/files/file_records.ts";
 import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { Lake, Leftovers } from "../../connector/files/lake.ts";
-import { reportDoubts } from "../../connector/files/listing_doubts.ts";
+import { reportWarnings } from "../../connector/files/listing_warnings.ts";
 import { type FileStore, SetReader } from "../../connector/files/set_reader.ts";
 import { bytesAfter } from "../../connector/files/unread_bytes.ts";
 import type { LagMeter } from "../../connector/lag.ts";
@@ -177,8 +177,8 @@ class ObjectReader implements Reader {
         reading,
         leftovers,
       );
-      const { doubts, lost, wasExact } = cursor.endListing();
-      yield* reportDoubts(doubts, "objects", this.#stage);
+      const { warnings, lost, wasExact } = cursor.endListing();
+      yield* reportWarnings(warnings, "objects", this.#stage);
       for (const version of lost) yield lostGap(options, version);
       if (cursor.position !== before) {
         yield { kind: "progress", cursor: cursor.position };

@@ -33,7 +33,7 @@ export async function runCopy<Result>(
 ): Promise<Result> {
   const { from, to, given, variables, tell } = plan;
   const look = { timeoutMs, variables };
-  const { copy, doubt } = await fitToTarget({ ...plan, look });
+  const { copy, warning: lookWarning } = await fitToTarget({ ...plan, look });
   const target = { to, copy, look };
   if (to.database && !from.database && given.table) {
     const warning = await unreadPart(from, copy.source, given.table, look);
@@ -56,7 +56,7 @@ export async function runCopy<Result>(
       letterStep: (result) => letterStep(result, given),
       columns: async (outcome, job) => {
         if (!isWritten(outcome)) return;
-        if (doubt) tell([doubt, "Warning"]);
+        if (lookWarning) tell([lookWarning, "Warning"]);
         // The look at the target loads a driver, for which the run's threads make room.
         await job.disposeAsync();
         return columnsOf(plan, target, outcome, notes).catch((error) =>
@@ -104,7 +104,7 @@ async function columnsOf(
   // With definitions, the sink names the types of all tables.
   if (copy.source.options.definitions) return columns;
   const declared = await sourceType(target, from, atSource, columns);
-  const others = columns.filter(({ column }) => !notes.hasDoubted(column));
+  const others = columns.filter(({ column }) => !notes.hasGuessed(column));
   const kind = kindOf(to, given);
   for (const text of typeNotes(declared, others, kind, !!from.database)) {
     notes.last.push([text, "Note"]);

@@ -21,7 +21,7 @@ export class CopyNotes {
   readonly last: Note[] = [];
   readonly #said = new Set<string>();
   /** The warnings about columns that the source could not type. */
-  readonly #doubts: string[] = [];
+  readonly #guesses: string[] = [];
   /** The places in `last` of the warnings whose counts still grow, by their targets and columns. */
   readonly #counts = new Map<string, number>();
   readonly #isFresh: boolean;
@@ -48,9 +48,9 @@ export class CopyNotes {
         fact + advice,
       );
     }
-    const isDoubt = level === "warn" && problem?.kind === "guess";
-    if (isDoubt && this.#doubts.length < runWarningsMax) {
-      this.#doubts.push(fact);
+    const isGuess = level === "warn" && problem?.kind === "guess";
+    if (isGuess && this.#guesses.length < runWarningsMax) {
+      this.#guesses.push(fact);
     }
     const text = this.#isNew(advice) ? fact + advice : fact;
     const note: Note = level === "info" ? [text] : [text, "Warning"];
@@ -61,15 +61,15 @@ export class CopyNotes {
   }
 
   /** True if a warning of the source has named the column already. */
-  hasDoubted(column: string): boolean {
-    return this.#doubts.some((text) => text.includes(quote(column)));
+  hasGuessed(column: string): boolean {
+    return this.#guesses.some((text) => text.includes(quote(column)));
   }
 
   #matters({ level, fields, problem }: LogLine): boolean {
     if (level === "debug" || repeated.includes(problem?.kind)) return false;
     if (!this.#isFresh) return true;
     if (problem?.kind !== "became_text") return problem?.kind !== "widened";
-    return !this.hasDoubted(`${fields.column}`);
+    return !this.hasGuessed(`${fields.column}`);
   }
 
   /** A sink repeats its count of changed cells as it grows, and adds to the list of their columns. */

@@ -34,12 +34,12 @@ const steps = [
 ];
 
 /**
- * A look that fails changes nothing, because the run reports the fault. But a run can wait for a server. So `doubt` is
- * a warning for a run that succeeds anyway.
+ * A look that fails changes nothing, because the run reports the fault. But a run can wait for a server. So `warning` is
+ * for a run that succeeds anyway.
  */
 export async function fitToTarget(
   plan: Looking,
-): Promise<{ copy: Copy; doubt?: string }> {
+): Promise<{ copy: Copy; warning?: string }> {
   let { copy } = plan;
   try {
     for (const step of steps) {
@@ -48,11 +48,11 @@ export async function fitToTarget(
     return { copy };
   } catch (error) {
     if (!hasCode(error, Code.Unavailable)) return { copy };
-    const doubt =
+    const warning =
       `The run could not look for the tables of earlier runs, so some may not be refreshed. ${
         messageOf(error)
       }`;
-    return { copy, doubt };
+    return { copy, warning };
   }
 }
 

@@ -37,16 +37,18 @@ export class Rereader {
   /** For the corrected lines of JSON, which `auto` has not seen yet. */
   readonly #ofJson: RowTyping | undefined;
   /** The other rows of the file may have decided what `auto` cannot decide by the dead letters. */
-  #doubt: string | undefined;
+  #warning: string | undefined;
 
   constructor({ config, options }: PlannedStage) {
     const connector = config.connector && connectorOf(config);
     this.#reading = connector && sourceReading(connector);
     const { types, keep_values } = options as TypesOptions ?? {};
     const add: ReadingReport["add"] = (readings) => {
-      for (const [name, { doubt }] of readings) {
-        this.#doubt ??= doubt &&
-          `needs a rule in "types" for ${quote(name)}, because ${doubt.cause}`;
+      for (const [name, { warning }] of readings) {
+        this.#warning ??= warning &&
+          `needs a rule in "types" for ${
+            quote(name)
+          }, because ${warning.cause}`;
       }
     };
     if (!types?.size) return;
@@ -77,7 +79,7 @@ export class Rereader {
       const typing = this.#typingOf(given, record),
         typed = typing.typed(record);
       const isJudged = record.cells || typing === this.#ofJson;
-      if (this.#doubt && isJudged) throw new Misfit(this.#doubt);
+      if (this.#warning && isJudged) throw new Misfit(this.#warning);
       return { ...record, cells: undefined, ...typed };
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;

@@ -46,7 +46,7 @@ export class DeltaLog {
   }
 
   /** Says why the files do not give the rows of the table. */
-  get doubt(): string | undefined {
+  get obstacle(): string | undefined {
     if (this.#fault) return `its log is unreadable: ${this.#fault}`;
     if (this.#files.values().some(Boolean)) return "it has deletion vectors";
     return this.#mapsColumns ? "it maps its columns to other names" : undefined;

@@ -168,9 +168,9 @@ export class Lake {
 
   get #fault(): string | undefined {
     for (const [root, { kind, log }] of this.#tables) {
-      const doubt = log ? log.doubt : "the source cannot read its log";
-      if (doubt) {
-        return `${quote(root || "./")} is a table of ${kind}, and ${doubt}`;
+      const obstacle = log ? log.obstacle : "the source cannot read its log";
+      if (obstacle) {
+        return `${quote(root || "./")} is a table of ${kind}, and ${obstacle}`;
       }
     }
     return this.#changes &&

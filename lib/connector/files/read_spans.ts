@@ -16,7 +16,7 @@ export interface Entry {
 }
 
 /** What the first listing after a restart could not prove. */
-export interface Doubts {
+export interface ListingWarnings {
   /** Entries that count as unread, because some of them are new. */
   readonly repeated: number;
   /** Entries that count as read. Others of their time are gone, so a new one would not show. */
@@ -107,7 +107,7 @@ export class ReadSpans {
   }
 
   /** Ends a complete listing. Entries that it did not have are forgotten. */
-  endListing(): Doubts {
+  endListing(): ListingWarnings {
     let repeated = 0, unproven = 0, trusted = 0;
     const unsure: Span[] = [];
     const oldest = this.#spans.find(({ seen }) => seen.length > 0);

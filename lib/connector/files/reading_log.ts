@@ -40,7 +40,7 @@ export class ReadingLog {
     const assumed = this.#assumed(new Map(open));
     if (assumed) this.#log.info(`Assumed that ${assumed}`, place);
     this.#noteRemarks(readings, place);
-    this.#warnOfDoubts(readings, place);
+    this.#logWarnings(readings, place);
     for (const [name, { habit }] of readings) {
       if (!habit || this.#habits.size >= typedColumnsMax) continue;
       const first = this.#habits.get(name) ?? habit;
@@ -90,15 +90,17 @@ export class ReadingLog {
   }
 
   /** Columns with the same choices share a warning. A late text has its own, with the field `column`. */
-  #warnOfDoubts(readings: Readings, place: Place): void {
-    const doubtOf = (name: string) => readings.get(name)!.doubt;
-    const all = readings.keys().filter((it) => doubtOf(it) && this.#isNew(it));
+  #logWarnings(readings: Readings, place: Place): void {
+    const warningOf = (name: string) => readings.get(name)!.warning;
+    const all = readings.keys().filter((it) =>
+      warningOf(it) && this.#isNew(it)
+    );
     const groups = Map.groupBy(all, (name) => {
-      const { isLate, choices } = doubtOf(name)!;
+      const { isLate, choices } = warningOf(name)!;
       return yamlOf(isLate ? { name } : choices);
     });
     for (const names of groups.values()) {
-      const { cause, choices, isLate } = doubtOf(names[0]!)!;
+      const { cause, choices, isLate } = warningOf(names[0]!)!;
       const all = choices.map((rule, at) =>
         this.#advice(at ? "or" : "Set", names, () => rule)
       );

@@ -15,7 +15,6 @@ import type { ColumnRule } from "./given_types.ts";
 import {
   cellOf,
   type ColumnSample,
-  doubt,
   type Earlier,
   type Habit,
   keepsSpelling,
@@ -26,6 +25,7 @@ import {
   type Reading,
   readingsOf,
   speller,
+  warnedText,
 } from "./readings.ts";
 
 const quote = 0x22, zero = 0x30;
@@ -166,7 +166,7 @@ export class AutoColumn implements ColumnSample, SettledColumn {
       return false;
     }
     const next = this.#readingWith(cell);
-    if (!next.doubt || type.kind === "null") {
+    if (!next.warning || type.kind === "null") {
       this.#follow(next);
       return this.#writeSpelled(out, value);
     }
@@ -206,7 +206,7 @@ export class AutoColumn implements ColumnSample, SettledColumn {
     const next = laterReading(this.#reading, sample, this.#habits, merges);
     if (!this.#hasEmptyText || next.type.kind === "string") return next;
     const choices = [{ type: "auto", nulls: [""] }, { type: "text" }];
-    return doubt(cell, "follows empty texts", choices);
+    return warnedText(cell, "follows empty texts", choices);
   }
 
   #follow(reading: Reading): void {

@@ -47,16 +47,16 @@ export interface Reading {
   /** Missing if the values are the same with each habit. */
   readonly habit?: Habit | undefined;
   /** Why the column stays text, and the rules that the user can choose from. */
-  readonly doubt?: Doubt;
+  readonly warning?: Warning;
   /** The same for a column that is probably meant as text. */
-  readonly remark?: Doubt;
-  /** The few cells that are the cause of the doubt. */
+  readonly remark?: Warning;
+  /** The few cells that are the cause of the warning. */
   readonly strays?: readonly string[];
   /** A word such as "n/a" that has stayed in JSON, because the column had no type yet. */
   readonly keptBlank?: string | undefined;
 }
 
-export interface Doubt {
+export interface Warning {
   readonly cause: string;
   readonly choices: readonly WrittenRule[];
   /** True if earlier cells of the column have become values, and may have lost their spelling. */
@@ -97,7 +97,7 @@ export function readingsOf(
   return { readings: tried.map((each) => readingOf(each, habits)), habits };
 }
 
-/** The reading after one more cell, which is the only one of `sample`. It has a doubt if the cell contradicts. */
+/** The reading after one more cell, which is the only one of `sample`. It has a warning if the cell contradicts. */
 export function laterReading(
   known: Reading,
   sample: ColumnSample,
@@ -132,9 +132,9 @@ export function laterReading(
     ? [own]
     : isZoned
     ? [{ type: "timestamptz", utc: true }]
-    : numbers && next.doubt?.choices || [];
+    : numbers && next.warning?.choices || [];
   const choices = rules.filter((rule) => rule.type !== "text").map(withOwn);
-  return lateDoubt(cell, "is unlike the first rows", [...choices, asText]);
+  return lateWarnedText(cell, "is unlike the first rows", [...choices, asText]);
 }
 
 /** False if a cell may have had another spelling than its value, as `NA` or `+5`. */
@@ -150,18 +150,20 @@ export function likeEarlier(own: Reading, column: ColumnSample): Reading {
   if (isText(type)) {
     if (!own.assumed) return value === undefined ? text : own;
     const choices = [own.assumed, asText];
-    return doubt(value ?? cells[0]!, "follows rows with text", choices);
+    return warnedText(value ?? cells[0]!, "follows rows with text", choices);
   }
   if (value !== undefined) {
     const isAlike = isNumeric(type)
       ? isNumeric(own.type)
       : own.type.kind === type.kind;
     if (isAlike || type.kind === "mixed") return own;
-    if (own.doubt) return { ...own, doubt: { ...own.doubt, isLate: true } };
+    if (own.warning) {
+      return { ...own, warning: { ...own.warning, isLate: true } };
+    }
     const choices = [...own.remark?.choices ?? [], asText];
-    return lateDoubt(value, "is unlike the earlier rows", choices);
+    return lateWarnedText(value, "is unlike the earlier rows", choices);
   }
-  const isOpen = own.doubt || own.type.kind === "null";
+  const isOpen = own.warning || own.type.kind === "null";
   return isOpen ? { type, assumed: { type: nameOf(type), nulls: cells } } : own;
 }
 
@@ -257,18 +259,18 @@ function readingOf(column: TriedColumn, habits: ReadonlySet<Habit>): Reading {
   if (values.length === 0 && numbers === 0) {
     if (!nulls) return { type: { kind: "null" } };
     const choices = [{ type: "auto", nulls }, asText];
-    return doubt(nulls[0]!, "can be a text or NULL", choices);
+    return warnedText(nulls[0]!, "can be a text or NULL", choices);
   }
   const trial = best.length > 0 ? chosen(column, habits) : undefined;
   if (!trial && best.length > 0) return twoReadings(column);
-  const found = trial && doubtOf(trial, column);
+  const found = trial && warningOf(trial, column);
   if (found) return found;
   const read = trial?.read as string[] ?? values;
   const type = typeOfAll(numbers > 0 ? ["0", ...read] : read);
   if (isText(type)) {
     if (trial?.rule.format) return besideOffsets(column, trial);
     return values.every(isLikeDate)
-      ? doubt(values[0]!, "looks like a date, but is in no known form", [
+      ? warnedText(values[0]!, "looks like a date, but is in no known form", [
         asText,
       ])
       : text;
@@ -295,11 +297,14 @@ function besideOffsets(column: TriedColumn, trial: Trial): Reading {
   const type = typeOfAll(read.map((value) => value ?? "?"));
   const [iso = values[0]!] = values.filter(isTime);
   if (type.kind !== "time") {
-    return doubt(iso, "is unlike the other cells", [asText]);
+    return warnedText(iso, "is unlike the other cells", [asText]);
   }
   return trial.rule.type === "date"
     ? { type, assumed: rule, habit: habitOf(rule) }
-    : doubt(iso, "has an offset, and other cells have none", [rule, asText]);
+    : warnedText(iso, "has an offset, and other cells have none", [
+      rule,
+      asText,
+    ]);
 }
 
 /** False if the values do not depend on a habit, as for whole numbers. */
@@ -334,17 +339,17 @@ function twoReadings({ best, values, nulls }: TriedColumn): Reading {
   const [a, b] = best.map(({ read }) => read);
   const value = values.find((_, k) => a![k] !== b![k]) ?? values[0]!;
   const choices = best.map((trial) => ruleOf(trial, nulls));
-  return doubt(value, "has two readings", choices);
+  return warnedText(value, "has two readings", choices);
 }
 
 /** What speaks against the only reading. */
-function doubtOf(
+function warningOf(
   trial: Trial,
   { values, nulls }: TriedColumn,
 ): Reading | undefined {
   const { rule: { format, unit, accounting, thousands }, read, strays } = trial;
   const against = (value: string, cause: string): Reading =>
-    doubt(value, cause, [ruleOf(trial, nulls), asText]);
+    warnedText(value, cause, [ruleOf(trial, nulls), asText]);
   const first = values[0]!;
   if (strays[0]) {
     return { ...against(strays[0], "is unlike the other cells"), strays };
@@ -375,16 +380,21 @@ function ruleOf({ rule, strays }: Trial, known: string[]): WrittenRule {
   return { ...rule, nulls: nulls.length > 0 ? nulls : undefined };
 }
 
-export function doubt(
+export function warnedText(
   value: string,
   cause: string,
   choices: WrittenRule[],
 ): Reading {
-  return { ...text, doubt: { cause: `${quote(value)} ${cause}`, choices } };
+  return { ...text, warning: { cause: `${quote(value)} ${cause}`, choices } };
 }
 
-export function lateDoubt(...given: Parameters<typeof doubt>): Reading {
-  return { ...text, doubt: { ...doubt(...given).doubt!, isLate: true } };
+export function lateWarnedText(
+  ...given: Parameters<typeof warnedText>
+): Reading {
+  return {
+    ...text,
+    warning: { ...warnedText(...given).warning!, isLate: true },
+  };
 }
 
 const cell = new ByteWriter();

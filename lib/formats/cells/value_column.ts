@@ -11,17 +11,17 @@ import { cellIn } from "./auto_column.ts";
 import type { ColumnRule } from "./given_types.ts";
 import {
   asText,
-  doubt,
   type Earlier,
   type Habit,
   isBlank,
-  lateDoubt,
   laterReading,
+  lateWarnedText,
   likeEarlier,
   type Reading,
   readingsOf,
   speller,
   text,
+  warnedText,
 } from "./readings.ts";
 import { valueReading, type ValueSample, withNulls } from "./value_readings.ts";
 
@@ -68,7 +68,9 @@ export class ValueColumn implements ValueSample {
       this.#follow({ ...own, keptBlank: blank ?? cell });
     } else if (blank !== undefined && own.type.kind !== "string") {
       const choices = [{ type: "auto", nulls: [blank] }, asText];
-      this.#follow(doubt(blank, "has come before its first value", choices));
+      this.#follow(
+        warnedText(blank, "has come before its first value", choices),
+      );
     } else this.#follow(own);
   }
 
@@ -118,9 +120,9 @@ export class ValueColumn implements ValueSample {
     const next = laterReading(known, sample, this.#habits, false);
     const rule = next.assumed ?? { type: "decimal" };
     this.report(
-      next.doubt
+      next.warning
         ? next
-        : lateDoubt(cell, "is a number in quotes", [rule, asText]),
+        : lateWarnedText(cell, "is a number in quotes", [rule, asText]),
     );
   }
 
@@ -143,7 +145,7 @@ export class ValueColumn implements ValueSample {
     this.#kind = /^(null|string|time|boolean)$/.test(type.kind)
       ? type.kind
       : "bigDecimal";
-    if (reading.doubt ?? reading.remark) this.type = { kind: "mixed" };
+    if (reading.warning ?? reading.remark) this.type = { kind: "mixed" };
     this.#spell = assumed?.format ? speller(assumed) : undefined;
     this.report(reading);
   }

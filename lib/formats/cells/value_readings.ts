@@ -5,7 +5,7 @@
  *   9.9, "n/a", ""            numbers, with "n/a" and "" for NULL
  *   "31/01/2024", "-"         dates, with a format
  *   "1565", "1570"            text, with a remark
- *   9.9, "55.9"               text, with a doubt
+ *   9.9, "55.9"               text, with a warning
  *   "Emma", "Dune", 1984      text, with a remark
  */
 import { quote } from "../../base/errors.ts";
@@ -14,11 +14,11 @@ import type { WrittenRule } from "./given_types.ts";
 import {
   asText,
   type ColumnSample,
-  doubt,
   isBlank,
   nameOf,
   type Reading,
   text,
+  warnedText,
 } from "./readings.ts";
 
 export interface ValueSample extends ColumnSample {
@@ -33,7 +33,7 @@ export function valueReading(column: ValueSample, ofCells: Reading): Reading {
   const nulls = texts.filter(isBlank), word = texts.find((it) => !isBlank(it));
   if (numbers > 0 && booleans + nested > 0) {
     const cause = "it has numbers beside booleans, objects or arrays";
-    return { ...text, doubt: { cause, choices: [asText] } };
+    return { ...text, warning: { cause, choices: [asText] } };
   }
   if (nested > 0) return text;
   if (word === undefined) {
@@ -47,27 +47,27 @@ export function valueReading(column: ValueSample, ofCells: Reading): Reading {
   }
   const { type, assumed } = ofCells, rule = assumed ?? { type: nameOf(type) };
   const quoted = isNumeric(type)
-    ? doubt(word, "is a number in quotes", [rule, asText])
+    ? warnedText(word, "is a number in quotes", [rule, asText])
     : type.kind === "boolean" && booleans > 0
-    ? doubt(word, "is a boolean in quotes", [rule, asText])
+    ? warnedText(word, "is a boolean in quotes", [rule, asText])
     : ofCells;
   if (numbers + booleans > 0) {
-    if (quoted.doubt) return quoted;
+    if (quoted.warning) return quoted;
     const isMostlyText = texts.length - nulls.length > numbers + booleans;
     const cause = `${quote(word)} is unlike its ${
       numbers > 0 ? "numbers" : "booleans"
     }`;
     return isMostlyText
       ? { ...text, remark: { cause, choices: [] } }
-      : { ...text, doubt: { cause, choices: [asText] } };
+      : { ...text, warning: { cause, choices: [asText] } };
   }
   if (type.kind === "time") {
     const isPlain = !assumed?.format && nulls.length === 0;
     return isPlain ? { type } : withNulls(ofCells, nulls);
   }
   // A program that puts all its numbers in quotes may mean codes.
-  const choices = quoted.doubt?.choices.filter(isForNumbers) ?? [];
-  if (choices.length === 0) return quoted.doubt ? quoted : text;
+  const choices = quoted.warning?.choices.filter(isForNumbers) ?? [];
+  if (choices.length === 0) return quoted.warning ? quoted : text;
   const cause = `${quote(word)} has quotes`;
   return { ...text, remark: { cause, choices } };
 }

@@ -7,7 +7,7 @@ import { uniqueNames } from "../header_names.ts";
 import { csvNameCharsMax, csvTitleLines } from "../limits.ts";
 import { noBytes, type PartOutput } from "../row.ts";
 import { dataFault, isData, repeatFault } from "../header_faults.ts";
-import { TableDoubts, totalLabel } from "../table_doubts.ts";
+import { TableWarnings, totalLabel } from "../table_warnings.ts";
 import { cellText, headerOf, type Merge } from "./sheet_header.ts";
 import { columnLetters, type SheetRow } from "./sheet_rows.ts";
 
@@ -23,7 +23,7 @@ export class SheetTable {
   /** For each column: its name as the start of a JSON member. */
   #members: readonly string[] = [];
   #named: readonly number[] = [];
-  #doubts: TableDoubts | undefined;
+  #warnings: TableWarnings | undefined;
   #lastNumber = 0;
   #errorCount = 0;
   #firstError: string | undefined;
@@ -75,7 +75,7 @@ export class SheetTable {
     if (!columns) this.#requireHeader(rows, end);
     this.#lastNumber = end;
     const isBelowHeader = !columns && this.#skipped === 0;
-    this.#doubts = new TableDoubts(this.#out, this.#names, isBelowHeader);
+    this.#warnings = new TableWarnings(this.#out, this.#names, isBelowHeader);
     this.#out.columns?.(this.#names);
     const merged = this.#merges.find(({ top, bottom }) =>
       top > Math.max(end, this.#options.skip_lines) && bottom > top
@@ -150,7 +150,7 @@ export class SheetTable {
     this.#errorCount += errors?.length ?? 0;
     this.#firstError ??= errors?.[0];
     const fault = row.fault ?? this.#titleFault(last) ?? this.#repeatFault(row);
-    if (fault === undefined) this.#noteDoubts(row);
+    if (fault === undefined) this.#noteWarnings(row);
     this.#out.payload.text(`{${json.slice(1)}}`);
     this.#out.endRow(
       { byte: number, line: number, start: number, raw: noBytes },
@@ -165,15 +165,15 @@ export class SheetTable {
     return mayRepeat ? repeatFault(this.#names, textsOf(row)) : undefined;
   }
 
-  #noteDoubts(row: SheetRow): void {
+  #noteWarnings(row: SheetRow): void {
     const { number, cells, hasSum } = row;
-    const doubts = this.#doubts!;
-    doubts.isAfterGap = number > this.#lastNumber + 1;
+    const warnings = this.#warnings!;
+    warnings.isAfterGap = number > this.#lastNumber + 1;
     this.#lastNumber = number;
     const isUsual = !hasSum && cells.length === this.#named.length &&
       !(cells[0]?.isText && totalLabel.test(cellText(cells[0])));
-    if (isUsual && !doubts.needsRow) return;
-    doubts.add(textsOf(row), number, hasSum);
+    if (isUsual && !warnings.needsRow) return;
+    warnings.add(textsOf(row), number, hasSum);
   }
 
   /** If one name has values to its right, it is rather a title. */

@@ -58,12 +58,12 @@ export function excludedTables(
 }
 
 /** Says why a table waits that is excluded, or has such a partition. */
-export function excludedDoubt(
+export function excludedSuspicion(
   excluded: ExcludedTables,
   id: number,
   partitions: readonly Relative[],
 ): string | undefined {
-  if (excluded[id]) return renamedDoubt(excluded[id]);
+  if (excluded[id]) return renamedSuspicion(excluded[id]);
   const partition = partitions.find(({ id }) => excluded[id]);
   if (!partition) return undefined;
   const pattern = excluded[partition.id]!;
@@ -74,7 +74,7 @@ export function excludedDoubt(
   } to send its rows`;
 }
 
-export function renamedDoubt(pattern: string): string {
+export function renamedSuspicion(pattern: string): string {
   return `"exclude" has ${
     quote(pattern)
   }, which matches its present or an earlier name, or a table that had its rows. Name it in "exclude", or in "tables" to send it`;

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Keeps excluded columns out through migrations. A pattern holds each column that it has ever matched, by its
- * identity and by its last name. A new column or table that may have the values of such a column is a doubt.
+ * identity and by its last name. A new column or table that may have the values of such a column is a suspicion.
  */
 import { quote } from "../../base/errors.ts";
 import type { TableName } from "../../connector/contract.ts";
@@ -53,21 +53,21 @@ interface Held extends TableName {
   readonly column: Column;
   /** The name that the column had when the pattern first held it. */
   readonly first: string;
-  /** The highest number of a column and the highest id of a table at the last look without a doubt. */
+  /** The highest number of a column and the highest id of a table at the last look without a suspicion. */
   readonly last: number;
   readonly newest: number;
   /** Names of the table's other columns. */
   readonly siblings: readonly string[];
   /** The ids of the partitions and child tables that the table has had. */
   readonly parts?: readonly number[] | undefined;
-  /** True if the column is gone, and no doubt came with that. */
+  /** True if the column is gone, and no suspicion came with that. */
   readonly isGone?: true;
 }
 
 export interface Review {
   readonly exclusions: Exclusions;
   /** Why tables must wait, by their ids. */
-  readonly doubts: ReadonlyMap<number, string>;
+  readonly suspicions: ReadonlyMap<number, string>;
 }
 
 /**
@@ -83,7 +83,7 @@ export function review<T extends Table>(
   isMigrated: (table: T) => boolean = () => false,
 ): Review {
   const exclusions: Record<string, Exclusion> = {};
-  const doubts = new Map<number, string>(), { letters } = options;
+  const suspicions = new Map<number, string>(), { letters } = options;
   for (const pattern of options.exclude_columns ?? []) {
     const known = before[pattern];
     const held = heldNow(pattern, known?.held ?? [], tables, letters);
@@ -91,7 +91,7 @@ export function review<T extends Table>(
       ? []
       : meantBy(pattern, tables, letters).filter((table) => !isSent(table));
     for (const { id } of unsure) {
-      doubts.set(
+      suspicions.set(
         id,
         `"exclude_columns" has ${
           quote(pattern)
@@ -117,7 +117,7 @@ export function review<T extends Table>(
   );
   for (const [pattern, exclusion] of Object.entries(exclusions)) {
     const { held, peers } = exclusion;
-    // Any new word of the operator about the table ends this doubt.
+    // Any new word of the operator about the table ends this suspicion.
     const isSettled = ({ schema, name, streamed }: Table): boolean =>
       streamed.some((it) =>
         isIncluded(schema, name, it.name) ||
@@ -126,14 +126,14 @@ export function review<T extends Table>(
     const unseen = (exclusion.unseen ?? []).filter((id) =>
       !tables.some((table) => table.id === id && isSettled(table))
     );
-    for (const id of unseen) doubts.set(id, unseenDoubt(pattern));
+    for (const id of unseen) suspicions.set(id, unseenSuspicion(pattern));
     const isPeer = new Set(peers);
     const next = held.map((each): Held => {
       const found = replacements(each, tables, isPeer).filter(([table, it]) =>
         !isExcluded(table, it) && !isIncluded(table.schema, table.name, it.name)
       );
       for (const [table, { name }] of found) {
-        doubts.set(table.id, doubtOf(name, each));
+        suspicions.set(table.id, suspicionOf(name, each));
       }
       const table = tables.find(({ id }) => id === each.id);
       if (found.length > 0 || each.isGone) return each;
@@ -146,10 +146,10 @@ export function review<T extends Table>(
     const kept = next.filter((each) => !old.includes(each));
     exclusions[pattern] = { held: kept, peers, unseen };
   }
-  return { exclusions, doubts };
+  return { exclusions, suspicions };
 }
 
-/** These tables have got rows of another one. So a column like an excluded one is a doubt, although they have always had it. */
+/** These tables have got rows of another one. So a column like an excluded one is a suspicion, although they have always had it. */
 export function withoutPeers(all: Exclusions, ids: number[]): Exclusions {
   return Object.fromEntries(
     Object.entries(all).map(([pattern, it]) => [
@@ -340,13 +340,13 @@ function isAlike(one: string, other: string): boolean {
   return has(one, other) || has(other, one);
 }
 
-function doubtOf(column: string, held: Held): string {
+function suspicionOf(column: string, held: Held): string {
   return `its new column ${quote(column)} may replace the excluded column ${
     quote(`${held.name}.${held.column.name}`)
   }. Name it in "exclude_columns", or in "include_columns" to send it`;
 }
 
-function unseenDoubt(pattern: string): string {
+function unseenSuspicion(pattern: string): string {
   return `it was migrated while the routers were updated, so a column of ${
     quote(pattern)
   } may have a new name. Name that column in "exclude_columns". If there is none, name any column of the table in "include_columns"`;

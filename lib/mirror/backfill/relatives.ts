@@ -39,7 +39,7 @@ export function relativeCheckOf(
     const open = names.filter(isOpen), family = [table, ...relatives];
     for (const relative of relatives) {
       const name = open.find((name) => isExcluded(relative, { name }));
-      if (name) return doubtOf([name], relative.name, name);
+      if (name) return suspicionOf([name], relative.name, name);
     }
     for (const { id, ids, name, column, siblings } of held) {
       if (id === table.id || !family.some((it) => ids.has(it.id))) continue;
@@ -48,14 +48,18 @@ export function relativeCheckOf(
         ? [column.name]
         : names.filter((it) => !siblings.includes(it));
       if (suspects.length > 0 && [column.name, ...suspects].every(isOpen)) {
-        return doubtOf(suspects, name, column.name);
+        return suspicionOf(suspects, name, column.name);
       }
     }
     return undefined;
   };
 }
 
-function doubtOf(suspects: string[], table: string, column: string): string {
+function suspicionOf(
+  suspects: string[],
+  table: string,
+  column: string,
+): string {
   return `it shares rows with table ${quote(table)}, whose column ${
     quote(column)
   } is excluded. Name its own column ${

@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides when the wait of a doubt is over. */
-import { type Doubt, waitKey } from "./share_record.ts";
+import { type InDoubtWrite, waitKey } from "./share_record.ts";
 
 export interface Progress {
   /** The records in flight, and all that were settled. */
@@ -22,10 +22,10 @@ export class DoubtTimes {
    * hangs has not applied the late write either.
    */
   due(
-    doubts: readonly Doubt[],
+    doubts: readonly InDoubtWrite[],
     { records, settled }: Progress,
     nowMs: number,
-  ): Doubt | undefined {
+  ): InDoubtWrite | undefined {
     const open = doubts.filter(({ waitMs }) => waitMs !== undefined);
     if (open.length + this.#waits.size === 0) return undefined;
     this.#waits = new Map(open.map((doubt) => {

@@ -13,9 +13,13 @@ import type { Repairer } from "../flow/admission/repairer.ts";
 import { isRepaired } from "../flow/pipelines/repair_routes.ts";
 import { rereadPauseMs } from "../limits.ts";
 import { DoubtTimes } from "./doubt_times.ts";
-import { type Doubts, stagesOf, type StoreChange } from "./doubts.ts";
 import {
-  type Doubt,
+  type InDoubtWrites,
+  stagesOf,
+  type StoreChange,
+} from "./in_doubt_writes.ts";
+import {
+  type InDoubtWrite,
   isOfLease,
   type Place,
   repaired,
@@ -57,7 +61,7 @@ interface RepairingTenure {
 
 export class Repairs {
   readonly #share: Share;
-  readonly #doubts: Doubts;
+  readonly #doubts: InDoubtWrites;
   readonly #parts: RepairsParts;
   readonly #tenure: RepairingTenure;
   readonly #times: DoubtTimes = new DoubtTimes();
@@ -69,7 +73,7 @@ export class Repairs {
 
   constructor(
     share: Share,
-    doubts: Doubts,
+    doubts: InDoubtWrites,
     parts: RepairsParts,
     tenure: RepairingTenure,
   ) {
@@ -139,7 +143,7 @@ export class Repairs {
   }
 
   /** False if the doubt must be tried again. */
-  async #settle(doubt: Doubt): Promise<boolean> {
+  async #settle(doubt: InDoubtWrite): Promise<boolean> {
     const watch = this.#doubts.fence.watches.values()
       .find(({ id, hasGivenUp }) => id === doubt.leaseId && !hasGivenUp);
     if (!watch && isOfLease(doubt) && doubt.from.cursor !== undefined) {
@@ -155,7 +159,7 @@ export class Repairs {
   }
 
   async #fromMemory(
-    { leaseId }: Doubt,
+    { leaseId }: InDoubtWrite,
     repair: Repair,
     watch: Watch,
   ): Promise<boolean> {
@@ -182,7 +186,7 @@ export class Repairs {
   }
 
   async #fromSource(
-    { leaseId, from }: Doubt,
+    { leaseId, from }: InDoubtWrite,
     repair: Repair,
   ): Promise<boolean> {
     const { repairer, placeOf, mayRepair, report } = this.#parts;

@@ -196,7 +196,7 @@ Deno.test("ordinary cells of CSV do not end a block", () => {
   }
 });
 
-Deno.test("the readings of a sample are reported before the doubts about its rows", () => {
+Deno.test("the readings of a sample are reported before the warnings about its rows", () => {
   const bytes = new TextEncoder().encode("a,b\nid,sum\n1,5\n2,7\n3,9\n");
   const file = {
     bytes,

@@ -43,8 +43,8 @@ function rowOf({ cells, refusals }: Rows, i: number): string | string[] {
   });
 }
 
-function warningsOf({ doubts, rounded }: Rows): number {
-  return [...rounded.values(), ...doubts.values().map((it) => it.records)]
+function warningsOf({ warnings, rounded }: Rows): number {
+  return [...rounded.values(), ...warnings.values().map((it) => it.records)]
     .reduce((a, b) => a + b, 0);
 }
 

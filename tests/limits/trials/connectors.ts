@@ -388,7 +388,7 @@ export const largeConnectorTrials: readonly Trial[] = [
     };
     const log = new DeltaLog("");
     await log.refresh(() => Promise.resolve([file]));
-    if (log.doubt) throw new Error(log.doubt);
+    if (log.obstacle) throw new Error(log.obstacle);
     assert(!log.lacks(`${n - 1}.parquet`));
   }),
   // On a busy disk, so many folders take minutes.

@@ -2,7 +2,7 @@
 /** Decides which tables and columns are sent, and which tables are copied, by the catalog or by a change. */
 import { crc32c } from "../../../base/crc32c.ts";
 import { quote } from "../../../base/errors.ts";
-import { renamedDoubt } from "../../../mirror/backfill/excluded_tables.ts";
+import { renamedSuspicion } from "../../../mirror/backfill/excluded_tables.ts";
 import {
   excluderOf,
   type Exclusions,
@@ -93,7 +93,7 @@ export function follow<T extends Shape>(
     const seen = before.tables[id] ?? { schema, name };
     return { ...numbered(id, seen, table), seen, table };
   });
-  const { exclusions, doubts } = review(
+  const { exclusions, suspicions } = review(
     before.exclusions ?? {},
     found,
     { ...rules, letters: "any" },
@@ -107,7 +107,7 @@ export function follow<T extends Shape>(
     const { id, seen, table, order } = each,
       sent = admitted(each, seen, table, isExcluded);
     const isTooLarge = table.keyless ? seen.isTooLarge : undefined;
-    const reason = doubts.get(id) ?? withheldReason(before, table, rules) ??
+    const reason = suspicions.get(id) ?? withheldReason(before, table, rules) ??
       obstacleOf(sent) ?? (seen.hasZeroKey && zeroKeyReason) ??
       oldTimesReason(seen, table) ?? (isTooLarge && table.keyless);
     // All columns decide the numbers of rows. Only a copy sees all texts of a column.
@@ -159,14 +159,14 @@ export function admit<T extends Shape>(
   const id = idOf(before, table), seen = id && before.tables[id];
   if (!seen || seen.isLeftOut) return { state: before };
   const own = numbered(id, seen, table), { exclusions = {} } = before;
-  const { doubts } = review(
+  const { suspicions } = review(
     exclusions,
     [own],
     { ...rules, letters: "any" },
     () => true,
   );
   const sent = admitted(own, seen, table, columnFilter(exclusions, rules));
-  if (doubts.has(id) || obstacleOf(sent)) {
+  if (suspicions.has(id) || obstacleOf(sent)) {
     return {
       state: withSeen(before, id, { isLeftOut: true, shape: undefined }),
     };
@@ -268,7 +268,7 @@ function withheldReason(
         table.schema,
         table.name,
       )
-    ? renamedDoubt(pattern)
+    ? renamedSuspicion(pattern)
     : undefined;
 }
 

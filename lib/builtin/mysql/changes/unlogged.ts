@@ -49,8 +49,9 @@ export class UnloggedChanges {
     const keys = [...tables.map(nameKey), ...calls];
     if (keys.every((it) => this.#harmless.has(it))) return undefined;
     return await withConnection(this.options, async (db) => {
-      const doubt = await tableDoubt(db, tables) ?? await callDoubt(db, calls);
-      if (doubt) return `${what}. ${doubt}`;
+      const suspicion = await tableSuspicion(db, tables) ??
+        await callSuspicion(db, calls);
+      if (suspicion) return `${what}. ${suspicion}`;
       this.#lookedAt = await executedOf(db);
       for (const key of keys) this.#harmless.add(key);
       for (const table of tables) this.#trusted.add(nameKey(table));
@@ -87,7 +88,7 @@ export class UnloggedChanges {
   }
 }
 
-async function tableDoubt(
+async function tableSuspicion(
   db: Connection,
   tables: readonly TableName[],
 ): Promise<string | undefined> {
@@ -112,7 +113,7 @@ async function tableDoubt(
 }
 
 /** The catalog hides the functions that a user may not run. No stored function is in `information_schema`. */
-async function callDoubt(
+async function callSuspicion(
   db: Connection,
   calls: readonly string[],
 ): Promise<string | undefined> {

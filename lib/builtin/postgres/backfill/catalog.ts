@@ -6,7 +6,7 @@ import type { PendingQuery } from "postgres";
 import { systemClock } from "../../../base/clock.ts";
 import { pollMs } from "../../../base/poll.ts";
 import {
-  excludedDoubt,
+  excludedSuspicion,
   type ExcludedTables,
   excludedTables,
   excludedTablesName,
@@ -99,9 +99,9 @@ export class Catalog {
   isExcluded: Excluder = () => false;
   /** True if the options exclude tables or columns. */
   readonly isGuarded: boolean;
-  /** By the id of the table. The second map has the doubts about columns alone. */
-  #doubts: ReadonlyMap<number, string> = new Map();
-  #columnDoubts: ReadonlyMap<number, string> = new Map();
+  /** By the id of the table. The second map has the suspicions about columns alone. */
+  #suspicions: ReadonlyMap<number, string> = new Map();
+  #columnSuspicions: ReadonlyMap<number, string> = new Map();
   #checkRelatives: RelativeCheck = () => undefined;
   /** By the id of the table: the LSN up to which its changes may be those of an excluded partition. */
   readonly #withheld = new Map<number, { untilLsn: number }>();
@@ -152,7 +152,7 @@ export class Catalog {
     await this.#holdTables();
     const found = this.#sendable(await this.#exclude(all));
     for (const [id, span] of withheld) {
-      if (span.untilLsn < Infinity || this.doubtOf(id)) continue;
+      if (span.untilLsn < Infinity || this.suspicionOf(id)) continue;
       const [now] =
         await sql`select (pg_current_wal_insert_lsn() - '0/0')::float8 as lsn`;
       span.untilLsn = now!.lsn;
@@ -237,7 +237,7 @@ export class Catalog {
     );
   }
 
-  /** Leaves the table's changes to a copy, until the stream has passed a later look that finds no doubt. */
+  /** Leaves the table's changes to a copy, until the stream has passed a later look that finds no suspicion. */
   withhold(id: number): void {
     this.#withheld.set(id, { untilLsn: Infinity });
     this.dueMs = 0;
@@ -245,7 +245,7 @@ export class Catalog {
 
   /** True if the table's changes that commit at this LSN must make no records. */
   withholds(id: number, lsn: number): boolean {
-    return this.#doubts.has(id) ||
+    return this.#suspicions.has(id) ||
       lsn <= (this.#withheld.get(id)?.untilLsn ?? -1);
   }
 
@@ -285,7 +285,7 @@ export class Catalog {
     const stored = this.#exclusions ?? await stage.load(exclusionsName) ?? "{}";
     const before: Exclusions = JSON.parse(stored);
     const unknown = options.exclude_columns?.filter((it) => !before[it]) ?? [];
-    const { exclusions, doubts } = review(
+    const { exclusions, suspicions } = review(
       before,
       tables,
       options,
@@ -297,10 +297,10 @@ export class Catalog {
     if (text !== stored) await stage.save?.(exclusionsName, text);
     if (stage.save) this.#exclusions = text;
     const check = this.#checkRelatives = relativeCheckOf(exclusions, options);
-    this.#columnDoubts = new Map(tables.flatMap((it) => {
-      const doubt = check(it, it.streamed, relativesOf(it)) ??
-        doubts.get(it.id);
-      return doubt ? [[it.id, doubt]] : [];
+    this.#columnSuspicions = new Map(tables.flatMap((it) => {
+      const suspicion = check(it, it.streamed, relativesOf(it)) ??
+        suspicions.get(it.id);
+      return suspicion ? [[it.id, suspicion]] : [];
     }));
     this.isExcluded = excluderOf(exclusions, options);
   }
@@ -335,22 +335,23 @@ export class Catalog {
   }
 
   /** Why the table waits, if it may have excluded values. */
-  doubtOf(id: number): string | undefined {
+  suspicionOf(id: number): string | undefined {
     const excluded = this.#excludedTables ?? {};
-    return this.#doubts.get(id) ?? excludedDoubt(excluded, id, []);
+    return this.#suspicions.get(id) ?? excludedSuspicion(excluded, id, []);
   }
 
-  /** Returns the tables that have a key and no doubt, and notes the others. */
+  /** Returns the tables that have a key and no suspicion, and notes the others. */
   #sendable(tables: readonly CatalogTable[]): CatalogTable[] {
     const before = this.leftOut, leftOut = this.leftOut = new Map();
-    this.#doubts = new Map(tables.flatMap(({ id, tree }) => {
-      const doubt = excludedDoubt(this.#excludedTables ?? {}, id, tree) ??
-        this.#columnDoubts.get(id);
-      return doubt ? [[id, doubt]] : [];
+    this.#suspicions = new Map(tables.flatMap(({ id, tree }) => {
+      const suspicion =
+        excludedSuspicion(this.#excludedTables ?? {}, id, tree) ??
+          this.#columnSuspicions.get(id);
+      return suspicion ? [[id, suspicion]] : [];
     }));
     return withoutPartitions(tables).filter((table) => {
       const name = `${table.schema}.${table.name}`;
-      const reason = this.doubtOf(table.id) ?? keyObstacle(table);
+      const reason = this.suspicionOf(table.id) ?? keyObstacle(table);
       if (!reason) return true;
       if (!before.has(name)) {
         this.#stage.log.error(`Table ${name} is left out: ${reason}`);

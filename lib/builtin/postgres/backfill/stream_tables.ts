@@ -36,8 +36,8 @@ export class StreamTables implements ChangeObserver {
   readonly #relations = new Map<number, Relation>();
   /** A table has no entry if its changes cannot be read. */
   readonly #tables = new Map<number, DescribedTable>();
-  /** The tables that have no entry because of a doubt, which can end without a new description. */
-  readonly #doubted = new Set<number>();
+  /** The tables that have no entry because of a suspicion, which can end without a new description. */
+  readonly #suspected = new Set<number>();
   #table: DescribedTable | undefined;
   /** The LSN of the open transaction's commit plus the offset, and the count of its messages. */
   #commit = 0;
@@ -115,7 +115,7 @@ export class StreamTables implements ChangeObserver {
     const isWithheld = catalog.isGuarded &&
       catalog.withholds(id, this.#commit - copier.state.offset);
     const table = this.#table = isWithheld ? undefined : this.#tables.get(id);
-    if (!table && !isWithheld && this.#doubted.delete(id)) {
+    if (!table && !isWithheld && this.#suspected.delete(id)) {
       this.undescribed = this.#relations.get(id);
     }
     // Only a copy can bring this change.
@@ -165,9 +165,9 @@ export class StreamTables implements ChangeObserver {
     this.undescribed = undefined;
     this.#tables.delete(id);
     const now = catalog.tables.get(id);
-    if (catalog.doubtOf(id)) this.#doubted.add(id);
-    else this.#doubted.delete(id);
-    if (this.#doubted.has(id) || !now && catalog.isPartition(id)) {
+    if (catalog.suspicionOf(id)) this.#suspected.add(id);
+    else this.#suspected.delete(id);
+    if (this.#suspected.has(id) || !now && catalog.isPartition(id)) {
       return relation;
     }
     // If this form came and went between two looks at the catalog, nothing else would announce the present one.

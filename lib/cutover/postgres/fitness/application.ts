@@ -113,7 +113,7 @@ export class Application {
     const usual = source?.logins.map(({ name }) => name) ??
       (hasOwners && isOwnerUsual ? [owner] : []);
     const roles = isNamed ? appRoles : usual.length > 0 ? usual : [user];
-    const doubts = !isNamed && usual.length === 0 && isOwnerShut
+    const ownerWarnings = !isNamed && usual.length === 0 && isOwnerShut
       ? [ownerWarning(owner)]
       : [];
     return async (sql, sequences) => {
@@ -142,7 +142,7 @@ export class Application {
         roles: logins.map(({ name }) => name),
         gifts,
         warnings: [
-          ...doubts,
+          ...ownerWarnings,
           ...findings.flatMap(({ warnings }) => warnings),
           ...additionWarnings(scene),
         ],

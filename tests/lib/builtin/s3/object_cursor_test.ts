@@ -21,7 +21,7 @@ const objects = Array.from(
 function restart(text: string, listed: readonly ListedObject[], scope = "a") {
   const cursor = new ObjectCursor([scope], text);
   for (const each of listed) cursor.see(each);
-  const { lost, doubts: { unproven } } = cursor.endListing();
+  const { lost, warnings: { unproven } } = cursor.endListing();
   return { unread: listed.filter((each) => cursor.see(each)), lost, unproven };
 }
 

@@ -49,7 +49,7 @@ Deno.test("DeltaLog starts at the last whole checkpoint, and follows the commits
   const log = new DeltaLog("");
   assertEquals(await namesAfter(log, ...files), "bc");
   assertEquals(await namesAfter(log, ...files, commit(7, remove("b"))), "c");
-  assertEquals(log.doubt, undefined);
+  assertEquals(log.obstacle, undefined);
   assertEquals(await namesAfter(log, commit(0, add("d"))), "d");
 });
 
@@ -57,7 +57,7 @@ Deno.test("DeltaLog says why its files do not give the rows of the table", async
   const first = commit(0, add("a"));
   const schemaString = '{"delta.columnMapping.physicalName":"col-1"}';
   for (
-    const [second, names, doubt] of [
+    const [second, names, obstacle] of [
       [
         commit(1, add("a", { deletionVector: {} }), remove("a")),
         "a",
@@ -71,7 +71,7 @@ Deno.test("DeltaLog says why its files do not give the rows of the table", async
   ) {
     const log = new DeltaLog("");
     assertEquals(await namesAfter(log, first, second), names);
-    assertMatch(log.doubt!, doubt);
+    assertMatch(log.obstacle!, obstacle);
   }
   const outage = new ConveyorError(Code.Unavailable, "No answer");
   await assertRejects(() =>

@@ -73,7 +73,7 @@ Deno.test("ReadSpans repeats a span with new entries, and doubts one with fewer"
   assertEquals(list(restarted(spans), read.toSpliced(16, 3)).unproven, 13);
 });
 
-Deno.test("ReadSpans has no doubt if only the oldest entries have expired", () => {
+Deno.test("ReadSpans has no warning if only the oldest entries have expired", () => {
   const read = entries(64), spans = spansOf(read);
   for (const gone of [3, 20]) {
     assertEquals(list(restarted(spans), read.slice(gone)), sure([]));

@@ -18,10 +18,10 @@ function sent(
   isSent = false,
 ): string[] {
   const options = { exclude_columns: ["users.password"], ...more };
-  let exclusions: Exclusions = {}, doubts: ReadonlyMap<number, string>;
-  // A second look must not end a doubt.
+  let exclusions: Exclusions = {}, suspicions: ReadonlyMap<number, string>;
+  // A second look must not end a suspicion.
   for (const tables of [...looks, looks.at(-1)!]) {
-    ({ exclusions, doubts } = review(
+    ({ exclusions, suspicions } = review(
       JSON.parse(JSON.stringify(exclusions)),
       tables,
       options,
@@ -30,7 +30,7 @@ function sent(
   }
   const isExcluded = excluderOf(exclusions, options);
   return looks.at(-1)!.map((table) =>
-    doubts.has(table.id)
+    suspicions.has(table.id)
       ? "waits"
       : table.streamed.flatMap((it) => isExcluded(table, it) ? [] : it.name)
         .join(" ")
@@ -111,7 +111,7 @@ Deno.test("review() doubts a pattern that has never matched, unless its table wa
 Deno.test("review() doubts a table that was migrated before a wildcard held its columns", () => {
   const tables = [first, tableOf("id digest", "staff", 8)];
   const waiting = (...looks: ExclusionOptions[]): number[] => {
-    let last: Review = { exclusions: {}, doubts: new Map() };
+    let last: Review = { exclusions: {}, suspicions: new Map() };
     for (const [n, options] of looks.entries()) {
       // A table that waits leaves the cursor, so only the first look knows its past.
       const isMigrated = ({ id }: { id: number }) => n === 0 && id === 8;
@@ -124,7 +124,7 @@ Deno.test("review() doubts a table that was migrated before a wildcard held its 
         isMigrated,
       );
     }
-    return [...last.doubts.keys()];
+    return [...last.suspicions.keys()];
   };
   const all = { exclude_columns: ["*.password"] };
   assertEquals(waiting(all, all), [8]);

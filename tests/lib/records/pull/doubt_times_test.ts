@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { DoubtTimes } from "../../../../lib/records/pull/doubt_times.ts";
-import type { Doubt } from "../../../../lib/records/pull/share_record.ts";
+import type { InDoubtWrite } from "../../../../lib/records/pull/share_record.ts";
 
 Deno.test("a wait begins when records settle or none is in flight, and again when a call joins", () => {
   const times = new DoubtTimes();
-  const doubt: Doubt = { leaseId: "a", from: { epoch: 0 }, waitMs: 30 };
+  const doubt: InDoubtWrite = { leaseId: "a", from: { epoch: 0 }, waitMs: 30 };
   const isDue = (nowMs: number, records: number, settled: number, it = doubt) =>
     times.due([it], { records, settled }, nowMs) !== undefined;
   assertEquals([isDue(0, 1, 0), isDue(50, 1, 0)], [false, false]);

@@ -2,8 +2,8 @@ import { assertEquals } from "@std/assert";
 import { doubtsMax } from "../../../../lib/records/limits.ts";
 import {
   claimed,
-  type Doubt,
   freeShare,
+  type InDoubtWrite,
   repaired,
   type ShareRecord,
   withDoubt,
@@ -34,13 +34,13 @@ Deno.test("a doubt is no longer fresh if its stored record lacks tracksFresh", (
 });
 
 Deno.test("a repair ends a doubt about calls, and keeps the place of a lost lease", () => {
-  const lease: Doubt = {
+  const lease: InDoubtWrite = {
     leaseId: "a",
     from: at("5"),
     waitMs: 30,
     isFresh: true,
   };
-  const calls: Doubt = { leaseId: "calls/1", from: at("7"), waitMs: 30 };
+  const calls: InDoubtWrite = { leaseId: "calls/1", from: at("7"), waitMs: 30 };
   const both = [lease, calls].reduce(withDoubt, freeShare);
   assertEquals([lease, calls].reduce(repaired, both).doubts, [
     { leaseId: "a", from: at("5") },
@@ -48,7 +48,7 @@ Deno.test("a repair ends a doubt about calls, and keeps the place of a lost leas
 });
 
 Deno.test("a doubt that has changed during its repair needs another one", () => {
-  const done: Doubt = { leaseId: "a", from: at("5"), waitMs: 30 };
+  const done: InDoubtWrite = { leaseId: "a", from: at("5"), waitMs: 30 };
   for (
     const change of [{ waitMs: 0 }, { stages: ["p/out"] }, { revision: 2 }]
   ) {
@@ -58,13 +58,16 @@ Deno.test("a doubt that has changed during its repair needs another one", () => 
 });
 
 Deno.test("at the limit, a doubt without a repair goes, or else one reread covers the two oldest", () => {
-  const doubts = Array.from({ length: doubtsMax + 1 }, (_, n): Doubt => ({
-    leaseId: `${n}`,
-    from: at(`${n}`),
-    waitMs: 10 * (n + 1),
-    isFresh: true,
-  }));
-  const stored = (doubts: Doubt[]) =>
+  const doubts = Array.from(
+    { length: doubtsMax + 1 },
+    (_, n): InDoubtWrite => ({
+      leaseId: `${n}`,
+      from: at(`${n}`),
+      waitMs: 10 * (n + 1),
+      isFresh: true,
+    }),
+  );
+  const stored = (doubts: InDoubtWrite[]) =>
     doubts.reduce(withDoubt, freeShare).doubts;
   assertEquals(
     stored(doubts.with(1, { leaseId: "1", from: at("1") })),

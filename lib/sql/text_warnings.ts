@@ -1,7 +1,7 @@
 /** The warnings for a text that its column gets unchanged, although it looks like the form of another value. */
 
 /** Avro and Protobuf give bytes as Base64. A short text without padding can be a word. */
-export function bytesDoubt(value: unknown): string | undefined {
+export function bytesWarning(value: unknown): string | undefined {
   const isBase64 = typeof value === "string" && value.length % 4 === 0 &&
     /^[A-Za-z\d+/]*={0,2}$/.test(value) &&
     (value.length >= 16 || value.endsWith("="));
@@ -10,7 +10,7 @@ export function bytesDoubt(value: unknown): string | undefined {
     : undefined;
 }
 
-export function documentDoubt(text: unknown): string | undefined {
+export function documentWarning(text: unknown): string | undefined {
   return /^(\{\s*(".*)?\}|\[.*\])$/s.test(`${text}`)
     ? 'Text looks like a JSON document, but the column gets it as a string. Give it the type json in "types" on the source, or parse it in a function'
     : undefined;

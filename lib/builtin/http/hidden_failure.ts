@@ -8,7 +8,10 @@ import {
 const openingBrace = 0x7b;
 
 /** Names the sign, with the server's reason. It quotes no other member, because a success can have a secret. */
-export function doubtOf(answer: Answer, sent: Uint8Array): string | undefined {
+export function hiddenFailureOf(
+  answer: Answer,
+  sent: Uint8Array,
+): string | undefined {
   const { status, body } = answer;
   if (status === 207) return "some records may have failed";
   if (body.find(isVisible) !== openingBrace) {

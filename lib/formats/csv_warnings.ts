@@ -1,9 +1,9 @@
-/** Shows `TableDoubts` the rows of CSV that it needs. A few bytes rule out most rows, so they are never decoded. */
+/** Shows `TableWarnings` the rows of CSV that it needs. A few bytes rule out most rows, so they are never decoded. */
 import { CsvFields, type Dialect } from "./csv_fields.ts";
 import type { RowForm } from "./csv_row.ts";
 import type { Line } from "./line.ts";
 import type { ByteRange, RowOutput } from "./row.ts";
-import { TableDoubts, totalLabels } from "./table_doubts.ts";
+import { TableWarnings, totalLabels } from "./table_warnings.ts";
 
 const encoder = new TextEncoder();
 const labelStarts = new Set(
@@ -12,7 +12,7 @@ const labelStarts = new Set(
   ),
 );
 
-export class CsvDoubts extends TableDoubts {
+export class CsvWarnings extends TableWarnings {
   /** The start of the first name, as a line has it. */
   readonly #firstName: Uint8Array;
 

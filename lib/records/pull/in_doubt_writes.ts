@@ -7,8 +7,8 @@ import { Watch, type WatchRoom, type Writer } from "../flow/acks/watch.ts";
 import type { Repairer } from "../flow/admission/repairer.ts";
 import { storedSuspectsBytesMax, suspectRecordsMax } from "../limits.ts";
 import {
-  type Doubt,
   doubtIn,
+  type InDoubtWrite,
   isOfLease,
   type Place,
   type ShareRecord,
@@ -17,7 +17,7 @@ import {
 } from "./share_record.ts";
 import type { Share } from "./stored_share.ts";
 
-export interface DoubtsParts {
+export interface InDoubtWritesParts {
   readonly replicated: ReplicatedState;
   readonly clock: Clock;
   readonly repairer: Pick<Repairer, keyof Repairer>;
@@ -41,12 +41,12 @@ interface OwnCalls {
   waitMs: number;
 }
 
-export class Doubts {
+export class InDoubtWrites {
   readonly fence: Fence;
   /** Set during a reread, whose records are before the stored cursor. */
   rereadFrom: Place | undefined;
   readonly #share: Share;
-  readonly #parts: DoubtsParts;
+  readonly #parts: InDoubtWritesParts;
   #own: readonly OwnCalls[] = [];
   /** True if an attempt to release the share has found this lease in its record. */
   #wasNamed = false;
@@ -54,7 +54,7 @@ export class Doubts {
   constructor(
     share: Share,
     lease: Lease,
-    parts: DoubtsParts,
+    parts: InDoubtWritesParts,
     tenure: Omit<FenceOwner, "watchFor">,
   ) {
     this.#share = share;
@@ -85,7 +85,7 @@ export class Doubts {
   }
 
   /** The doubt about a holder that has lost its lease. Nothing is known about its calls. */
-  ofLostHolder(): Pick<Doubt, "from" | "waitMs"> {
+  ofLostHolder(): Pick<InDoubtWrite, "from" | "waitMs"> {
     const waits = this.writers.map(({ waitMs }) => waitMs);
     const waitMs = waits.length > 0 ? Math.max(...waits) : undefined;
     return { from: this.#parts.placeOf(this.#share), waitMs };

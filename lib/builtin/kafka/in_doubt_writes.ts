@@ -9,7 +9,7 @@ import { unchangedRetriesMax } from "../../connector/sink/limits.ts";
 import { kafkaDoubtAgeMs } from "./limits.ts";
 import type { Identity, Messages } from "./produce_request.ts";
 
-export interface Doubt {
+export interface InDoubtWrite {
   readonly topicId: string;
   readonly partition: number;
   readonly identity: Identity;
@@ -21,9 +21,9 @@ export interface Doubt {
   retries: number;
 }
 
-export class Doubts {
+export class InDoubtWrites {
   /** With the time at which each is forgotten. */
-  readonly #open = new Map<Doubt, number>();
+  readonly #open = new Map<InDoubtWrite, number>();
 
   get isEmpty(): boolean {
     return this.#open.size === 0;
@@ -36,11 +36,11 @@ export class Doubts {
     );
   }
 
-  add(doubt: Doubt): void {
+  add(doubt: InDoubtWrite): void {
     this.#open.set(doubt, systemClock.monotonicMs() + kafkaDoubtAgeMs);
   }
 
-  delete(doubt: Doubt): void {
+  delete(doubt: InDoubtWrite): void {
     this.#open.delete(doubt);
   }
 
@@ -53,10 +53,11 @@ export class Doubts {
     records: readonly number[],
     printOf: (i: number) => string,
     keyHashes: readonly (number | undefined)[],
-  ): Map<Doubt, number[]> {
+  ): Map<InDoubtWrite, number[]> {
     const unused = Map.groupBy(records, (i) => printOf(i));
     const byKey = Map.groupBy(records, (i) => keyHashes[i]);
-    const found = new Map<Doubt, number[]>(), nowMs = systemClock.monotonicMs();
+    const found = new Map<InDoubtWrite, number[]>(),
+      nowMs = systemClock.monotonicMs();
     for (const [doubt, expiresMs] of this.#open) {
       const own = doubt.topicId === topicId
         ? doubt.prints.flatMap((print) => unused.get(print)?.shift() ?? [])

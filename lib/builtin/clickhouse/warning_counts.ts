@@ -5,9 +5,9 @@ import {
   type ValueWarning,
 } from "../../connector/sink/value_warnings.ts";
 
-export type Doubt = readonly [ValueWarning, name: string, records: number];
+export type Warning = readonly [ValueWarning, name: string, records: number];
 
-export class Doubts {
+export class WarningCounts {
   /** The entries of the option `columns` for which no record has had a value. */
   readonly emptyColumns: Set<string> = new Set();
   readonly #counts = new Map<ValueWarning, Map<string, number>>();
@@ -20,14 +20,14 @@ export class Doubts {
   }
 
   /** Ends a batch with this number of rows. */
-  take(rows: number): readonly Doubt[] {
-    const doubts = [...this.#counts].flatMap(([warning, counts]) =>
-      Array.from(counts, (count): Doubt => [warning, ...count])
+  take(rows: number): readonly Warning[] {
+    const warnings = [...this.#counts].flatMap(([warning, counts]) =>
+      Array.from(counts, (count): Warning => [warning, ...count])
     );
     this.#counts.clear();
     for (const name of this.emptyColumns) {
-      doubts.push([emptyColumn, name, rows]);
+      warnings.push([emptyColumn, name, rows]);
     }
-    return doubts;
+    return warnings;
   }
 }

@@ -62,7 +62,7 @@ interface Gap {
   readonly namesRepeat: boolean;
 }
 
-export class TableDoubts {
+export class TableWarnings {
   /** The caller sets it at an empty row. */
   isAfterGap = false;
   /** The caller sets it if it has found a header below so many lines. */

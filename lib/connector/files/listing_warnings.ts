@@ -1,9 +1,10 @@
 /** Reports what a source of files or objects cannot prove after a restart. */
 import type { ReadEvent, StageContext } from "../contract.ts";
-import type { Doubts } from "./read_spans.ts";
+import type { ListingWarnings } from "./read_spans.ts";
 
-export function* reportDoubts(
-  { repeated, unproven, trusted, trustedToMs, fromMs, toMs, id }: Doubts,
+export function* reportWarnings(
+  { repeated, unproven, trusted, trustedToMs, fromMs, toMs, id }:
+    ListingWarnings,
   things: "files" | "objects",
   { log }: StageContext,
 ): Generator<ReadEvent> {

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
-import { doubtOf } from "../../../../lib/builtin/http/doubtful_answer.ts";
+import { hiddenFailureOf } from "../../../../lib/builtin/http/hidden_failure.ts";
 import { bytesOf } from "../../../fixtures/drivers/direct_stage.ts";
 
-Deno.test("doubtOf() names a failure behind a status of success", () => {
+Deno.test("hiddenFailureOf() names a failure behind a status of success", () => {
   for (
-    const [status, body, doubt, sent = "{}"] of [
+    const [status, body, hiddenFailure, sent = "{}"] of [
       [200, "", undefined],
       [200, "{ok", undefined],
       [200, '{"ok":true,"errors":[],"data":{"ok":false}}', undefined],
@@ -27,7 +27,10 @@ Deno.test("doubtOf() names a failure behind a status of success", () => {
     ] as const
   ) {
     const answer = { origin: "", ok: true, status, headers: new Headers() };
-    const found = doubtOf({ ...answer, body: bytesOf(body) }, bytesOf(sent));
-    assertEquals(found, doubt);
+    const found = hiddenFailureOf(
+      { ...answer, body: bytesOf(body) },
+      bytesOf(sent),
+    );
+    assertEquals(found, hiddenFailure);
   }
 });
