@@ -40,9 +40,9 @@ export interface Problem {
   readonly advice?: readonly Advice[];
 }
 
-/** Data that a connector leaves out unasked. See `omission.ts`. */
-export interface Omission {
-  /** `hosting/stages/omission_kinds.ts` has the text and the advice of each. */
+/** Data that a connector leaves out unasked. See `left_out_data.ts`. */
+export interface LeftOutData {
+  /** `hosting/stages/left_out_kinds.ts` has the text and the advice of each. */
   readonly kind:
     | "lost_buffer"
     | "new_query_columns"
@@ -52,14 +52,14 @@ export interface Omission {
     | "trimmed_entries"
     | "unpublished_tables"
     | "vanished_column";
-  /** Tells apart the omissions of one kind that end on their own, such as those of two tables. */
+  /** Tells apart the cases of one kind that end on their own, such as those of two tables. */
   readonly part?: string;
   readonly isOver?: boolean;
 }
 
-/** The problem of a log line. Only the router sees its omission and its port. */
+/** The problem of a log line. Only the router sees `leftOutData` and `port`. */
 export interface LoggedProblem extends Problem {
-  readonly omission?: Omission;
+  readonly leftOutData?: LeftOutData;
   /** A port has failed, or works again. See `port_outages.ts`. */
   readonly port?: { readonly outage?: string };
 }

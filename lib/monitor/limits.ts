@@ -58,10 +58,10 @@ export const lateSignOfLifeMs = 2 * problemLookMs;
 export const lostSourcesMax = 100;
 /** Pipelines in one advised command. With more, the advice describes them. */
 export const advisedPipelinesMax = 20;
-/** The least time between two stored occurrences of an omission. Each router looks for stored ones as often. */
-export const omissionStoreMs = 30_000;
-/** Omissions of one stage that the cluster stores. Further ones wait on their router. */
-export const storedOmissionsMax = 20;
+/** The least time between two stored occurrences of left-out data. Each router looks for stored ones as often. */
+export const leftOutStoreMs = 30_000;
+/** Cases of left-out data of one stage that the cluster stores. Further ones wait on their router. */
+export const storedLeftOutMax = 20;
 /** The leader notes within this time that a pulled source has left. A push in that time counts as a later one. */
 export const absenceSeenMs = 5_000;
 /** Pipelines that a problem names as the holders of the room for records. */

@@ -79,7 +79,7 @@ import { homeOf } from "../plan/placement.ts";
 import { lettersByStage } from "./edits/letters_by_stage.ts";
 import { shownMetrics } from "./handlers/shown_calls.ts";
 import { startLags } from "./start_lags.ts";
-import { Omissions } from "../hosting/stages/omissions.ts";
+import { LeftOutTracker } from "../hosting/stages/left_out_tracker.ts";
 import { VersionNotes } from "../hosting/stages/version_notes.ts";
 import type { ConfigPieces } from "../records/pipeline/config_references.ts";
 
@@ -209,7 +209,9 @@ export async function startRecords(
   );
   problems.add(() => targets.host.requests.findings());
   // A run has printed the warning, and the next steps are those for a cluster.
-  if (!options.local) problems.add(() => targets.host.omissions.findings());
+  if (!options.local) {
+    problems.add(() => targets.host.leftOutTracker.findings());
+  }
   const clusterProblems = new ClusterProblems(node, problems, dial).report;
   const activity = new FlowActivity(
     flow,
@@ -319,7 +321,7 @@ async function openTargets(
     snapshot.around(new ReplicatedMemory(replicated, nodeId, stage));
   const host = {
     values,
-    omissions: new Omissions(
+    leftOutTracker: new LeftOutTracker(
       systemClock,
       new VersionNotes("omissions", replicated.state, memoryOf),
       ({ pipelineId }) => {

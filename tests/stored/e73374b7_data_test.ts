@@ -42,7 +42,7 @@ async function checkState(
   });
 
   await t.step(
-    "keeps an omission open",
+    "keeps the problem of left-out data open",
     () => untilDetails(router, "hooks", 'table="orders" columns=note'),
   );
 

@@ -4,7 +4,7 @@
  */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
-import { noteOmission } from "../../base/omission.ts";
+import { noteLeftOutData } from "../../base/left_out_data.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { bufferMessageBytes } from "../../connector/buffer/limits.ts";
 import { pack, sharesOf } from "../../connector/buffer/messages.ts";
@@ -205,7 +205,7 @@ class BufferWriter implements Writer {
         "Acked records may be lost: NATS no longer has the latest messages of the buffer",
         lost,
       );
-      noteOmission(this.#stage.log, "lost_buffer", lost);
+      noteLeftOutData(this.#stage.log, "lost_buffer", lost);
     }
   }
 

@@ -5,7 +5,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { inTime, pause } from "../../base/pause.ts";
-import { noteOmission } from "../../base/omission.ts";
+import { noteLeftOutData } from "../../base/left_out_data.ts";
 import type { ReadStart, StageContext } from "../../connector/contract.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
 import { brokerFault } from "./broker_errors.ts";
@@ -93,7 +93,7 @@ export class ConsumerGroup {
         'Messages skipped: a partition starts at the offset of another source. If both need all messages, give each its own "group"',
         { group: this.#name, source: author.slice(authorStart.length) },
       );
-      noteOmission(this.#log, "shared_group", { group: this.#name });
+      noteLeftOutData(this.#log, "shared_group", { group: this.#name });
     }
     return { epoch: -1, offset: Number(found.committedOffset) };
   }

@@ -6,7 +6,7 @@
 import type { Redis } from "ioredis";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
-import { noteOmission } from "../../base/omission.ts";
+import { noteLeftOutData } from "../../base/left_out_data.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { fieldText } from "../../data/field.ts";
 import { RareWarnings } from "../../net/rare_warnings.ts";
@@ -171,7 +171,7 @@ export const driver: SinkDriver<RedisSinkOptions> = {
         for (const group of groups) {
           // A source does not read through its group, and reports its own gaps.
           if (isSourceGroup(group)) continue;
-          noteOmission(stage.log, "trimmed_entries", { stream, group });
+          noteLeftOutData(stage.log, "trimmed_entries", { stream, group });
           warnings.warn(
             'Entries were deleted before a consumer group read them: raise "max_length"',
             { stream, group },

@@ -57,7 +57,7 @@ import {
   type Tenant,
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
-import type { Omissions } from "./omissions.ts";
+import type { LeftOutTracker } from "./left_out_tracker.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { requireAllowed } from "./require_allowed.ts";
 import { SourceAcks } from "./source_acks.ts";
@@ -84,7 +84,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
-  readonly omissions?: Omissions;
+  readonly leftOutTracker?: LeftOutTracker;
   readonly requests?: SourceRequests;
   /** The time that is left of a lease of this router. */
   readonly leaseLeftMs?: (id: string) => number;
@@ -129,7 +129,7 @@ export class RemoteDriver implements Tenant {
   readonly #worker: ConnectorWorker;
   readonly #backlog: Backlog;
   readonly #name: string;
-  readonly #omissions: Omissions | undefined;
+  readonly #leftOutTracker: LeftOutTracker | undefined;
   readonly #link: Link<RouterCalls, DriverCalls>;
   readonly #explain: (message: string, code: Code) => string;
   readonly #loaded: Promise<void>;
@@ -169,7 +169,7 @@ export class RemoteDriver implements Tenant {
     this.secrets = secrets;
     this.#renewed = secrets;
     this.#name = name;
-    this.#omissions = host.omissions;
+    this.#leftOutTracker = host.leftOutTracker;
     try {
       this.pool = requireAllowed(stage, secrets, host).pool;
     } catch (error) {
@@ -199,7 +199,7 @@ export class RemoteDriver implements Tenant {
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
       log: (lines) => {
         for (const line of lines) {
-          const { omission, port, ...problem } = line.problem ?? {};
+          const { leftOutData, port, ...problem } = line.problem ?? {};
           if (port) setPortOutage(this, port.outage && hide(port.outage));
           const { fields } = withFields(line, (it) => hide(`${it}`));
           log[line.level](
@@ -208,11 +208,11 @@ export class RemoteDriver implements Tenant {
             withoutSecrets({ ...problem, stage: stage.stageId }, hide),
           );
           // The last notes of an edited stage must not count for its new version.
-          if (!omission || this.isEnding) continue;
-          host.omissions?.note(
+          if (!leftOutData || this.isEnding) continue;
+          host.leftOutTracker?.note(
             this,
             stage,
-            omission,
+            leftOutData,
             fieldsText(fields).trim(),
           );
         }
@@ -331,7 +331,7 @@ export class RemoteDriver implements Tenant {
       // The lag and the last cursor depend on all acks so far.
       this.#acks.release();
       const answer = await this.#link.call(name, request, signal);
-      if (name === "write") this.#omissions?.passed(this.#name);
+      if (name === "write") this.#leftOutTracker?.passed(this.#name);
       return answer as never;
     } catch (error) {
       throw this.#hidden(error);
@@ -377,7 +377,7 @@ export class RemoteDriver implements Tenant {
     this.#hide = secretHider([...this.secrets, ...secrets, ...keys]);
     this.secrets = secrets;
     this.#renewed = secrets;
-    this.#omissions?.remove(this);
+    this.#leftOutTracker?.remove(this);
     const { options } = stage;
     await this.call("edit", { options, secrets, writtenKeys: keys });
   }
@@ -392,7 +392,7 @@ export class RemoteDriver implements Tenant {
   }
 
   async #admit(batches: readonly OfRead<SentBatch>[]): Promise<void> {
-    this.#omissions?.passed(this.#name);
+    this.#leftOutTracker?.passed(this.#name);
     await this.#offered;
     await Promise.all(
       batches.map((batch, at, { length }) =>
@@ -416,7 +416,7 @@ export class RemoteDriver implements Tenant {
     this.#link.close(this.#endedBy);
     this.#backlog.close();
     setPortOutage(this);
-    this.#omissions?.remove(this);
+    this.#leftOutTracker?.remove(this);
     this.#acks.release();
     this.#worker.remove(this);
     return this.#endedBy;

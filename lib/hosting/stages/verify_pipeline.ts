@@ -51,7 +51,7 @@ export async function* verifyPipeline(
       for await (const response of checkMirror(parts, repair)) {
         const { tables = [] } = response;
         if (tables.length > 0 && tables.every(({ wrong }) => !wrong)) {
-          host.omissions?.end(
+          host.leftOutTracker?.end(
             { pipelineId: plan.config.id, stageId },
             "replaced_target",
           );

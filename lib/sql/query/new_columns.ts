@@ -6,7 +6,7 @@
  *   have values                  all update rows       the source starts at the first row
  *   have values                  some add records      the source goes on, because these would get each row twice
  */
-import { endOmission } from "../../base/omission.ts";
+import { endLeftOutData } from "../../base/left_out_data.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
@@ -37,8 +37,8 @@ export class NewColumns {
   ): Promise<Position> {
     const { memory, log, sinksBehind } = this.#stage;
     const text = JSON.stringify(names);
-    // The cluster can have a stored omission of this kind.
-    if (from.floor === undefined) endOmission(log, "new_query_columns");
+    // The cluster can have stored left-out data of this kind.
+    if (from.floor === undefined) endLeftOutData(log, "new_query_columns");
     this.#known ??= await memory?.load(columnsName);
     if (text === this.#known) return from;
     const refilled = digest([text]);

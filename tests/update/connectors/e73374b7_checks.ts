@@ -41,7 +41,7 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
     async atEachStep() {
       await checks.atEachStep!();
       await pushToEach();
-      for (const router of routers.urls) await untilOmissionListed(router);
+      for (const router of routers.urls) await untilLeftOutDataListed(router);
     },
 
     async atEnd(sent) {
@@ -52,7 +52,7 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
   };
 }
 
-async function untilOmissionListed(router: string): Promise<void> {
+async function untilLeftOutDataListed(router: string): Promise<void> {
   await using admin = await AdminClient.connect(router);
   await until(async () => {
     const { open } = await admin.problems({ pipelineId: "unary" });

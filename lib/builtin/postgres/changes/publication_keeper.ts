@@ -7,7 +7,10 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code, hasCode, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
-import { endOmission, noteOmission } from "../../../base/omission.ts";
+import {
+  endLeftOutData,
+  noteLeftOutData,
+} from "../../../base/left_out_data.ts";
 import { pause } from "../../../base/pause.ts";
 import { pollMs } from "../../../base/poll.ts";
 import type { Connections } from "../../../connector/connection/pool.ts";
@@ -147,8 +150,10 @@ export class PublicationKeeper {
   #noteLeftOut(): void {
     const kind = "unpublished_tables";
     const tables = listed([...this.leftOut?.keys() ?? []].sort());
-    if (this.#omitted && tables !== this.#omitted) endOmission(this.#log, kind);
-    if (tables) noteOmission(this.#log, kind, { tables });
+    if (this.#omitted && tables !== this.#omitted) {
+      endLeftOutData(this.#log, kind);
+    }
+    if (tables) noteLeftOutData(this.#log, kind, { tables });
     this.#omitted = tables;
   }
 

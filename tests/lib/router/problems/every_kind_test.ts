@@ -27,7 +27,7 @@ import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { orders } from "../../../fixtures/flow/world_source.ts";
 import { invalidPipelines } from "../../../../lib/router/problems/process_finders.ts";
-import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
+import { LeftOutTracker } from "../../../../lib/hosting/stages/left_out_tracker.ts";
 
 const minuteMs = 60_000;
 /** It stands for a secret or a part of a record in an error. */
@@ -129,11 +129,11 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     world.time.after(5 * minuteMs, () => world.source().push(orders(1, 3)));
   },
   data_left_out: ({ list, time }) => {
-    const omissions = new Omissions(time, new NotedMachine().notes());
-    list.add(() => omissions.findings());
+    const leftOutTracker = new LeftOutTracker(time, new NotedMachine().notes());
+    list.add(() => leftOutTracker.findings());
     time.after(
       5 * minuteMs,
-      () => omissions.note({}, source, { kind: "lost_buffer" }, secret),
+      () => leftOutTracker.note({}, source, { kind: "lost_buffer" }, secret),
     );
   },
   records_never_taken: ({ is, flow: { counters } }) =>

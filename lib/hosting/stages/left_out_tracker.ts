@@ -1,31 +1,31 @@
 /**
  * Keeps the notes of the connectors that leave out data, and finds their problems. The cluster stores a lasting
- * omission, so that it outlives a restart, and so that any router can end it. For a kind that ends with progress:
+ * case, so that it outlives a restart, and so that any router can end it. For a kind that ends with progress:
  *
  *   Monday 02:00    a nightly run leaves out data    the problem opens, and stays all day
  *   Tuesday 02:00   the run leaves out data again    it stays
  *   Wednesday 02:00 records pass without a note      it ends at 02:10
  */
 import type { Clock } from "../../base/clock.ts";
-import type { Omission } from "../../base/problem.ts";
+import type { LeftOutData } from "../../base/problem.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { warnedNamesMax } from "../../connector/limits.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import {
   eventLastsMs,
-  omissionStoreMs,
-  storedOmissionsMax,
+  leftOutStoreMs,
+  storedLeftOutMax,
 } from "../../monitor/limits.ts";
 import { type Finding, shortened } from "../../monitor/problems/finding.ts";
-import { omissionKinds } from "./omission_kinds.ts";
+import { leftOutKinds } from "./left_out_kinds.ts";
 import type { VersionNotes } from "./version_notes.ts";
 
 interface Stored {
-  readonly kind: Omission["kind"];
+  readonly kind: LeftOutData["kind"];
   readonly part: string;
   /** Has names, such as those of columns, but no values. */
   readonly detail: string;
-  /** The last occurrence. It can be up to `omissionStoreMs` too early. */
+  /** The last occurrence. It can be up to `leftOutStoreMs` too early. */
   readonly atMs: number;
 }
 
@@ -41,18 +41,18 @@ interface Watched {
   readonly version: number | undefined;
   /** What the cluster does not have yet. */
   readonly news: Map<string, Seen>;
-  /** When records have first passed without the omission. */
+  /** When records have first passed with all their data. */
   readonly cleanMs: Map<string, number>;
   hasPassed: boolean;
 }
 
-export class Omissions {
+export class LeftOutTracker {
   readonly #clock: Clock;
   readonly #notes: VersionNotes<readonly Stored[]>;
   readonly #resetSuffixOf: (stage: StageName) => string;
   /** By driver, because the old and the new driver of an edited stage run side by side for a moment. */
   readonly #ofDrivers = new Map<object, Map<string, Finding>>();
-  /** The stages that have omissions, by `hostedName`. */
+  /** The stages that leave out data, by `hostedName`. */
   readonly #watched = new Map<string, Watched>();
   #searchMs = -Infinity;
 
@@ -70,12 +70,12 @@ export class Omissions {
   note(
     driver: object,
     stage: StageName,
-    omission: Omission,
+    leftOutData: LeftOutData,
     detail: string,
   ): void {
-    const { kind, part = "", isOver = false } = omission;
-    const key = keyOf(omission);
-    if (omissionKinds[kind].endsWith === "driver") {
+    const { kind, part = "", isOver = false } = leftOutData;
+    const key = keyOf(leftOutData);
+    if (leftOutKinds[kind].endsWith === "driver") {
       const own = this.#ofDrivers.getOrInsert(driver, new Map());
       if (isOver) own.delete(key);
       else own.set(key, findingOf(stage, kind, detail));
@@ -93,7 +93,7 @@ export class Omissions {
   }
 
   /** For a repair that the router sees. Ends all parts of the kind. */
-  end(stage: StageName, kind: Omission["kind"]): void {
+  end(stage: StageName, kind: LeftOutData["kind"]): void {
     const { news } = this.#watch(stage);
     for (const each of [...this.#notes.get(stage) ?? [], ...news.values()]) {
       if (each.kind !== kind) continue;
@@ -118,7 +118,7 @@ export class Omissions {
   *findings(): Iterable<Finding> {
     for (const own of this.#ofDrivers.values()) yield* own.values();
     if (this.#clock.monotonicMs() >= this.#searchMs) {
-      this.#searchMs = this.#clock.monotonicMs() + omissionStoreMs;
+      this.#searchMs = this.#clock.monotonicMs() + leftOutStoreMs;
       for (const stage of this.#notes.stages()) this.#watch(stage);
     }
     for (const [name, { stage }] of this.#watched) {
@@ -127,7 +127,7 @@ export class Omissions {
       if (open.length + watched.news.size === 0) this.#watched.delete(name);
       for (const each of open) {
         // A later version can store further kinds.
-        if (each.kind in omissionKinds) {
+        if (each.kind in leftOutKinds) {
           const suffix = this.#resetSuffixOf(stage);
           yield findingOf(stage, each.kind, each.detail, suffix);
         }
@@ -152,7 +152,7 @@ export class Omissions {
     return watched;
   }
 
-  /** Returns the open omissions, and stores them if they have changed. */
+  /** Returns the open cases, and stores them if they have changed. */
   #update(watched: Watched): Stored[] {
     const { stage, news, cleanMs } = watched;
     if (watched.version === undefined) news.clear();
@@ -161,17 +161,17 @@ export class Omissions {
     for (const [key, { isOver, ...seen }] of news) {
       const storedMs = all.get(key)?.atMs ?? -Infinity;
       if (!isOver) {
-        if (seen.atMs < storedMs + omissionStoreMs) news.delete(key);
+        if (seen.atMs < storedMs + leftOutStoreMs) news.delete(key);
         else all.set(key, seen);
       } else if (all.has(key) && storedMs <= seen.atMs) {
         all.delete(key);
-      } else if (this.#clock.nowMs() >= seen.atMs + omissionStoreMs) {
+      } else if (this.#clock.nowMs() >= seen.atMs + leftOutStoreMs) {
         // Until then, an earlier occurrence can still reach the cluster.
         news.delete(key);
       }
     }
     const open = [...all.values()].filter((it) => !this.#hasEnded(it, watched))
-      .slice(0, storedOmissionsMax);
+      .slice(0, storedLeftOutMax);
     watched.hasPassed = false;
     for (const key of cleanMs.keys()) if (!all.has(key)) cleanMs.delete(key);
     if (JSON.stringify(open) !== JSON.stringify(stored)) {
@@ -180,31 +180,31 @@ export class Omissions {
     return open;
   }
 
-  #hasEnded(omission: Stored, { cleanMs, hasPassed }: Watched): boolean {
-    const { kind, atMs } = omission;
+  #hasEnded(leftOutData: Stored, { cleanMs, hasPassed }: Watched): boolean {
+    const { kind, atMs } = leftOutData;
     const nowMs = this.#clock.nowMs();
-    const endsWith = omissionKinds[kind]?.endsWith;
+    const endsWith = leftOutKinds[kind]?.endsWith;
     if (endsWith === "time") return nowMs >= atMs + eventLastsMs;
     if (endsWith !== "progress") return false;
-    const key = keyOf(omission);
+    const key = keyOf(leftOutData);
     // Until then, further occurrences may not have been noted or stored.
-    if (nowMs < atMs + 2 * omissionStoreMs) cleanMs.delete(key);
+    if (nowMs < atMs + 2 * leftOutStoreMs) cleanMs.delete(key);
     else if (hasPassed) cleanMs.getOrInsert(key, nowMs);
     return nowMs >= (cleanMs.get(key) ?? Infinity) + eventLastsMs;
   }
 }
 
-function keyOf({ kind, part = "" }: Omission): string {
+function keyOf({ kind, part = "" }: LeftOutData): string {
   return kind + part;
 }
 
 function findingOf(
   { pipelineId: pipeline, stageId: stage }: StageName,
-  subject: Omission["kind"],
+  subject: LeftOutData["kind"],
   detail: string,
   resetSuffix = "",
 ): Finding {
-  const { text, nextStep } = omissionKinds[subject];
+  const { text, nextStep } = leftOutKinds[subject];
   return {
     kind: "data_left_out",
     pipeline,

@@ -5,16 +5,16 @@
  */
 import { systemClock } from "./clock.ts";
 import type { Log, LogFields } from "./log.ts";
-import type { Omission } from "./problem.ts";
+import type { LeftOutData } from "./problem.ts";
 
 /** Within this time, a repeated note is not sent. */
 const periodMs = 10_000;
 const periods = new WeakMap<Log, { endMs: number; sent: Set<string> }>();
 
 /** Cheap enough for each record. The cluster stores `fields` for the problem, so they must have no value of a record. */
-export function noteOmission(
+export function noteLeftOutData(
   log: Log,
-  kind: Omission["kind"],
+  kind: LeftOutData["kind"],
   fields: LogFields,
   part = "",
 ): void {
@@ -26,13 +26,17 @@ export function noteOmission(
   }
   if (period.sent.has(kind + part)) return;
   period.sent.add(kind + part);
-  log.debug("Data is left out", fields, { omission: { kind, part } });
+  log.debug("Data is left out", fields, { leftOutData: { kind, part } });
 }
 
 /** For a connector that sees the repair. */
-export function endOmission(log: Log, kind: Omission["kind"], part = ""): void {
+export function endLeftOutData(
+  log: Log,
+  kind: LeftOutData["kind"],
+  part = "",
+): void {
   periods.get(log)?.sent.delete(kind + part);
   log.debug("Data is no longer left out", {}, {
-    omission: { kind, part, isOver: true },
+    leftOutData: { kind, part, isOver: true },
   });
 }

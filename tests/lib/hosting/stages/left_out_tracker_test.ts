@@ -1,42 +1,42 @@
-/** When the problem of an omission ends, over a real state in virtual time. */
+/** When the problem of left-out data ends, over a real state in virtual time. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
-import type { Omission } from "../../../../lib/base/problem.ts";
-import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
+import type { LeftOutData } from "../../../../lib/base/problem.ts";
+import { LeftOutTracker } from "../../../../lib/hosting/stages/left_out_tracker.ts";
 import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
 
 const stage = { pipelineId: "orders", stageId: "in" };
 const dayMinutes = 24 * 60;
 
 class Router {
-  readonly omissions: Omissions;
+  readonly leftOutTracker: LeftOutTracker;
 
   constructor(readonly cluster = new NotedMachine()) {
-    this.omissions = new Omissions(cluster.clock, cluster.notes());
+    this.leftOutTracker = new LeftOutTracker(cluster.clock, cluster.notes());
   }
 
   note(
-    kind: Omission["kind"],
-    more: Partial<Omission> = {},
+    kind: LeftOutData["kind"],
+    more: Partial<LeftOutData> = {},
   ): Promise<string[]> {
-    this.omissions.note(this, stage, { kind, ...more }, more.part ?? kind);
+    this.leftOutTracker.note(this, stage, { kind, ...more }, more.part ?? kind);
     return this.openAfter(0);
   }
 
   pass(): Promise<string[]> {
-    this.omissions.passed("orders/in");
+    this.leftOutTracker.passed("orders/in");
     return this.openAfter(0);
   }
 
   async openAfter(minutes: number): Promise<string[]> {
     this.cluster.atMs += minutes * 60_000;
-    Array.from(this.omissions.findings());
+    Array.from(this.leftOutTracker.findings());
     await nextTurn();
-    return Array.from(this.omissions.findings(), ({ detail }) => detail!);
+    return Array.from(this.leftOutTracker.findings(), ({ detail }) => detail!);
   }
 }
 
-Deno.test("an omission of a nightly run stays until a run is complete", async () => {
+Deno.test("left-out data of a nightly run stays until a run is complete", async () => {
   const router = new Router();
   for (let night = 0; night < 3; night++) {
     await router.pass();
@@ -49,7 +49,7 @@ Deno.test("an omission of a nightly run stays until a run is complete", async ()
   assertEquals(await router.openAfter(1), []);
 });
 
-Deno.test("another router knows a lasting omission, and can end it", async () => {
+Deno.test("another router knows lasting left-out data, and can end it", async () => {
   const first = new Router();
   await first.note("lost_buffer");
   await first.note("replaced_target", { part: "index" });
@@ -62,14 +62,14 @@ Deno.test("another router knows a lasting omission, and can end it", async () =>
   const { index } = first.cluster;
   assertEquals(await next.openAfter(dayMinutes), ["index", "a", "b"]);
   assertEquals(first.cluster.index, index);
-  next.omissions.end(stage, "replaced_target");
+  next.leftOutTracker.end(stage, "replaced_target");
   await next.note("new_query_columns", { part: "a", isOver: true });
   assertEquals(await first.openAfter(0), ["b"]);
   first.cluster.edit();
   assertEquals(await first.openAfter(0), []);
 });
 
-Deno.test("a stored omission for the new columns of a query stays open until a reset", async () => {
+Deno.test("stored left-out data for the new columns of a query stays open until a reset", async () => {
   const kind = "new_query_columns";
   const cluster = new NotedMachine();
   const stored = { kind, part: "", detail: "columns=a", atMs: cluster.atMs };
@@ -102,8 +102,12 @@ Deno.test("the problem of an archive lasts while its source cannot look", async 
 
 Deno.test("an advised reset names the source, and not its buffer", () => {
   const cluster = new NotedMachine(), suffixOf = () => ".to-buffer";
-  const omissions = new Omissions(cluster.clock, cluster.notes(), suffixOf);
-  omissions.note(cluster, stage, { kind: "shared_group" }, "");
-  const [{ nextStep }] = omissions.findings();
+  const leftOutTracker = new LeftOutTracker(
+    cluster.clock,
+    cluster.notes(),
+    suffixOf,
+  );
+  leftOutTracker.note(cluster, stage, { kind: "shared_group" }, "");
+  const [{ nextStep }] = leftOutTracker.findings();
   assertMatch(nextStep, /reset PIPELINE\/STAGE\.to-buffer --to earliest/);
 });
