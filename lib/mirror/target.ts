@@ -11,7 +11,7 @@ import type { Notice, RowSet, TableNotice } from "../data/table_change.ts";
 import type { RowOperation, RowReader } from "./changes/rows.ts";
 import type { ChangeCursor } from "./cursor.ts";
 import type { MigrationStep } from "./migrations/steps.ts";
-import type { Shelf } from "./whole/shelf.ts";
+import type { PendingTransaction } from "./whole/pending_transaction.ts";
 
 type Soon<T> = T | Promise<T>;
 
@@ -32,7 +32,7 @@ export interface MirrorTarget {
   /** True if a sweep sets the rows aside that may be of old partitions. At other targets, such rows stay in their table. */
   readonly setsRowsAside?: boolean;
   /** With it, the engine gets only whole transactions of the source. Readers must not see a part of one. */
-  readonly shelf?: Shelf | undefined;
+  readonly pendingTransaction?: PendingTransaction | undefined;
   /** For `apply`. Throws if the server or the login cannot work. Returns warnings. */
   check(source: SourceTables | undefined): Promise<readonly string[] | void>;
   /** For `apply`, which finds and checks this many tables at the same time. @default 1 */

@@ -37,8 +37,8 @@ export function mirrorWriter(
     const session = new MirrorSession(options, stage, history, waits, lead);
     session.inTurnUntilMs = inTurnUntilMs;
     const target = connect(session), plain = new MirrorEngine(session, target);
-    const next = target.shelf
-      ? new WholeTransactions(plain, target.shelf)
+    const next = target.pendingTransaction
+      ? new WholeTransactions(plain, target.pendingTransaction)
       : plain;
     return { session, target, write: withBlocks(plain, next.write.bind(next)) };
   };

@@ -149,7 +149,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/mirror/kept_changes",
   edits: [{
     file: "lib/builtin/postgres/mirror/transactions.ts",
-    from: " || this.changes.goesOnAfter(last)",
+    from: " ||\n      this.changes.goesOnAfter(last)",
     to: "",
   }],
 }, {

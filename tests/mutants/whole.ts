@@ -24,7 +24,7 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     [
       "get a commit for each kept batch",
       "whole_transactions",
-      "this.#shelf.atomically(async",
+      "this.#pendingTransaction.atomically(async",
       "Promise.try(async",
     ],
     [

@@ -11,7 +11,7 @@ Deno.test("a store of e8f988dcb knows its own lot, and adopts the spares that it
     await using letters = await openLetters(cwd);
     assertEquals(await marks(letters), [3]);
     assert(letters.spares.lot !== "");
-    const [[name, lot]] = letters.spares.shelf.lots;
+    const [[name, lot]] = letters.spares.spareStore.lots;
     assertEquals(lot.below, 3);
     const onDamage = () => Promise.reject(new Error("a spare is damaged"));
     await letters.spares.adopt(name, [...lot.spares.keys()], onDamage);

@@ -3,18 +3,18 @@
  * nodes that join later receive it like any other.
  */
 import type { HardState } from "../raft/types.ts";
-import { shelve, type SnapshotShelf } from "./snapshot_shelf.ts";
+import { type SnapshotStore, storeChunks } from "./snapshot_store.ts";
 import type { FirstSnapshot, SnapshotManifest } from "./store.ts";
 
 /** The matching hard state. */
 export const firstHardState: HardState = { term: 1, vote: 0, commit: 1 };
 
-/** Writes its chunks to the shelf as snapshot `id`. */
-export async function shelveFirst(
-  shelf: SnapshotShelf,
+/** Writes its chunks to the snapshot store as snapshot `id`. */
+export async function storeFirst(
+  snapshots: SnapshotStore,
   id: number,
   { confState, chunks }: FirstSnapshot,
 ): Promise<SnapshotManifest> {
-  const tally = await shelve(shelf, id, chunks);
+  const tally = await storeChunks(snapshots, id, chunks);
   return tally.manifest({ index: 1, term: 1, confState });
 }

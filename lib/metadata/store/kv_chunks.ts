@@ -21,23 +21,23 @@ import {
   seal,
   unseal,
 } from "./record.ts";
-import type { SnapshotShelf } from "./snapshot_shelf.ts";
+import type { SnapshotStore } from "./snapshot_store.ts";
 
 /** Bytes of a chunk in one value. The rest of the value has its numbers. */
 const partBytesMax = kvValueBytesMax - 64;
 
 /** A stored snapshot. */
-interface Shelved {
+interface Stored {
   /** Number of parts of each chunk. */
   readonly parts: number[];
   readers: number;
 }
 
-export class KvChunks implements SnapshotShelf {
+export class KvChunks implements SnapshotStore {
   readonly #kv: Kv;
   readonly #queue: CommitQueue;
   readonly #scheduler: Scheduler;
-  readonly #shelved = new Map<number, Shelved>();
+  readonly #stored = new Map<number, Stored>();
   #last: number;
   /** Called when a reader is done, as deletes wait for the last one. */
   #readerDone: (() => void)[] = [];
@@ -54,16 +54,16 @@ export class KvChunks implements SnapshotShelf {
     this.#queue = queue;
     this.#scheduler = scheduler;
     this.#last = live?.id ?? 0;
-    if (live) this.#shelved.set(live.id, shelved(live.parts));
+    if (live) this.#stored.set(live.id, stored(live.parts));
   }
 
   next(): number {
-    this.#shelved.set(++this.#last, shelved([]));
+    this.#stored.set(++this.#last, stored([]));
     return this.#last;
   }
 
   async write(id: number, chunk: number, data: Uint8Array): Promise<void> {
-    const entry = this.#shelved.get(id);
+    const entry = this.#stored.get(id);
     invariant(entry, "a chunk is written to a snapshot that does not exist");
     const batch = new KvBatch();
     const parts = encodeChunk(id, chunk, data);
@@ -75,9 +75,9 @@ export class KvChunks implements SnapshotShelf {
   }
 
   async drop(id: number): Promise<void> {
-    const entry = this.#shelved.get(id);
+    const entry = this.#stored.get(id);
     if (entry === undefined) return;
-    this.#shelved.delete(id);
+    this.#stored.delete(id);
     while (entry.readers > 0 && !this.#closed) {
       await new Promise<void>((resolve) => this.#readerDone.push(resolve));
     }
@@ -94,7 +94,7 @@ export class KvChunks implements SnapshotShelf {
     chunk: number,
     chunks: number,
   ): AsyncIterable<Uint8Array> {
-    const entry = this.#shelved.get(id)!;
+    const entry = this.#stored.get(id)!;
     entry.readers++;
     try {
       for (let at = chunk; at < chunks; at++) {
@@ -179,6 +179,6 @@ function* dropBatches(
   if (!batch.empty) yield batch;
 }
 
-function shelved(parts: number[]): Shelved {
+function stored(parts: number[]): Stored {
   return { parts, readers: 0 };
 }

@@ -33,8 +33,8 @@ export interface BlockPlace {
   readonly checksum: number;
 }
 
-/** A snapshot with its number on the shelf. */
-export interface ShelvedSnapshot {
+/** A snapshot with its number in the snapshot store. */
+export interface NumberedSnapshot {
   readonly id: number;
   readonly manifest: SnapshotManifest;
   /** An identity record, which is written in the commit that activates the snapshot. */
@@ -70,7 +70,7 @@ export class KvLog {
   /** Writes a job. `snapshot` is the one that it installs. */
   async write(
     job: PersistJob,
-    snapshot: ShelvedSnapshot | undefined,
+    snapshot: NumberedSnapshot | undefined,
   ): Promise<void> {
     const draft = new Draft({ ...this.#state, ...job.hardState });
     // Nothing is awaited before the first commit. So the disk works while the node applies entries.
@@ -81,7 +81,7 @@ export class KvLog {
   }
 
   /** Activates a snapshot of the own state machine. The log then begins at `firstIndex`. */
-  async saved(snapshot: ShelvedSnapshot, firstIndex: number): Promise<void> {
+  async saved(snapshot: NumberedSnapshot, firstIndex: number): Promise<void> {
     const draft = new Draft(this.#state);
     draft.switchTo(
       snapshot,
@@ -122,7 +122,7 @@ export class KvLog {
   /** Adds the writes of a job to `draft`. */
   *#plan(
     { entries }: PersistJob,
-    snapshot: ShelvedSnapshot | undefined,
+    snapshot: NumberedSnapshot | undefined,
     draft: Draft,
   ): FullBatches {
     const cut = snapshot?.manifest.index ??
@@ -171,7 +171,7 @@ class Draft {
   }
 
   switchTo(
-    { id, manifest, identity }: ShelvedSnapshot,
+    { id, manifest, identity }: NumberedSnapshot,
     firstIndex: number,
     baseTerm = manifest.term,
   ): void {

@@ -11,7 +11,7 @@ import { encodeIdentity, storeFormat } from "./identity.ts";
 import type { Kv } from "./kv.ts";
 import type { KvChunks } from "./kv_chunks.ts";
 import type { CommitQueue } from "./commit_queue.ts";
-import type { KvLog, ShelvedSnapshot } from "./kv_log.ts";
+import type { KvLog, NumberedSnapshot } from "./kv_log.ts";
 import type { LogMirror } from "./log_mirror.ts";
 import { sameSnapshot } from "./manifest.ts";
 import { merge, mergeable } from "./merged_job.ts";
@@ -19,7 +19,7 @@ import { Pace } from "./pace.ts";
 import { RecordError } from "./record.ts";
 import { corrupt } from "./recovery.ts";
 import { SnapshotInbox } from "./snapshot_inbox.ts";
-import { shelve } from "./snapshot_shelf.ts";
+import { storeChunks } from "./snapshot_store.ts";
 import { StorageError } from "./storage_error.ts";
 import { checkOpen, checkReadable, overtaken } from "./store_refusals.ts";
 import type {
@@ -42,14 +42,14 @@ export interface KvStoreParts {
   readonly log: KvLog;
   readonly chunks: KvChunks;
   readonly mirror: LogMirror;
-  readonly live: ShelvedSnapshot | undefined;
+  readonly live: NumberedSnapshot | undefined;
   readonly scheduler: Scheduler;
 }
 
 /** A waiting job. */
 interface Waiting {
   readonly job: PersistJob;
-  readonly snapshot: ShelvedSnapshot | undefined;
+  readonly snapshot: NumberedSnapshot | undefined;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -58,9 +58,9 @@ export class KvStore implements RaftStore {
   readonly #parts: KvStoreParts;
   readonly #inbox: SnapshotInbox;
   readonly #background = new Set<Promise<void>>();
-  #live: ShelvedSnapshot | undefined;
+  #live: NumberedSnapshot | undefined;
   /** The first snapshot of a recovered cluster, and the identity that comes with it. */
-  #staged: (ShelvedSnapshot & { readonly owner: NodeIdentity }) | undefined;
+  #staged: (NumberedSnapshot & { readonly owner: NodeIdentity }) | undefined;
   #waiting: Waiting[] = [];
   /** Whether the waiting jobs have requested a turn. */
   #turnAsked = false;
@@ -118,9 +118,14 @@ export class KvStore implements RaftStore {
     invariant(!this.#saving, "two snapshots are saved at the same time");
     this.#saving = true;
     try {
-      const { queue, chunks: shelf, scheduler } = this.#parts;
-      const id = shelf.next();
-      const tally = await shelve(shelf, id, chunks, new Pace(scheduler));
+      const { queue, chunks: snapshots, scheduler } = this.#parts;
+      const id = snapshots.next();
+      const tally = await storeChunks(
+        snapshots,
+        id,
+        chunks,
+        new Pace(scheduler),
+      );
       const manifest = tally.manifest(at);
       await queue.run("slow", () => this.#switch({ id, manifest }, firstIndex));
       return manifest;
@@ -135,9 +140,9 @@ export class KvStore implements RaftStore {
     chunks: Iterable<Uint8Array>,
     at: Pick<Snapshot, "index" | "term" | "confState">,
   ): Promise<SnapshotManifest> {
-    const { chunks: shelf, incarnation, storeId } = this.#parts;
-    const id = shelf.next(), owner = { ...this.identity, clusterId };
-    const manifest = (await shelve(shelf, id, chunks)).manifest(at);
+    const { chunks: snapshots, incarnation, storeId } = this.#parts;
+    const id = snapshots.next(), owner = { ...this.identity, clusterId };
+    const manifest = (await storeChunks(snapshots, id, chunks)).manifest(at);
     const record = { ...owner, format: storeFormat, incarnation, storeId };
     this.#staged = { id, manifest, owner, identity: encodeIdentity(record) };
     return manifest;
@@ -214,7 +219,7 @@ export class KvStore implements RaftStore {
 
   async #write(
     job: PersistJob,
-    snapshot: ShelvedSnapshot | undefined,
+    snapshot: NumberedSnapshot | undefined,
   ): Promise<void> {
     const { log, mirror } = this.#parts;
     mirror.check(job);
@@ -228,7 +233,7 @@ export class KvStore implements RaftStore {
   }
 
   /** Activates a saved snapshot. */
-  async #switch(snapshot: ShelvedSnapshot, firstIndex: number): Promise<void> {
+  async #switch(snapshot: NumberedSnapshot, firstIndex: number): Promise<void> {
     const { chunks, log, mirror } = this.#parts;
     const { index } = snapshot.manifest;
     if (index <= mirror.snapshotIndex) {
@@ -243,7 +248,7 @@ export class KvStore implements RaftStore {
   }
 
   /** Deletes data that the new live snapshot replaces. */
-  #replaceLive(snapshot: ShelvedSnapshot): void {
+  #replaceLive(snapshot: NumberedSnapshot): void {
     const before = this.#live;
     this.#live = snapshot;
     if (before) this.#later(this.#parts.chunks.drop(before.id));

@@ -7,7 +7,7 @@ import { dropWritesMax } from "../limits.ts";
 import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
 import type { Kv } from "./kv.ts";
 import { encodeIdentity, resolveIdentity, storeFormat } from "./identity.ts";
-import { firstHardState, shelveFirst } from "./first_snapshot.ts";
+import { firstHardState, storeFirst } from "./first_snapshot.ts";
 import { KvBatch } from "./kv_batch.ts";
 import { KvChunks } from "./kv_chunks.ts";
 import { identityKey, manifestKey, stateKey } from "./kv_keys.ts";
@@ -111,7 +111,7 @@ async function setUp(
   if (first && !owner) {
     const chunks = new KvChunks(kv, queue, scheduler, undefined);
     const id = chunks.next();
-    const manifest = await shelveFirst(chunks, id, first);
+    const manifest = await storeFirst(chunks, id, first);
     state = {
       ...emptyState,
       ...firstHardState,

@@ -1,4 +1,4 @@
-/** Checks the live snapshot at the start, chunk by chunk, and notes what else is on the shelf. */
+/** Checks the live snapshot at the start, chunk by chunk, and notes what else is in the snapshot store. */
 import type { KvEntry } from "./kv.ts";
 import { decodeChunk } from "./kv_chunks.ts";
 import { openManifest } from "./manifest.ts";
@@ -9,7 +9,7 @@ import { SnapshotTally } from "./snapshot_tally.ts";
 import type { StateRecord } from "./hard_state.ts";
 import type { SnapshotManifest } from "./store.ts";
 
-/** The shelf read so far. */
+/** The chunks read so far. */
 export class SnapshotRecovery {
   readonly leftovers: Deno.KvKey[] = [];
   readonly #state: StateRecord;

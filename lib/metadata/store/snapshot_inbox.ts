@@ -7,7 +7,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { receivedSnapshotsMax } from "../limits.ts";
 import { sameSnapshot } from "./manifest.ts";
-import type { SnapshotShelf } from "./snapshot_shelf.ts";
+import type { SnapshotStore } from "./snapshot_store.ts";
 import { SnapshotTally } from "./snapshot_tally.ts";
 import type { SnapshotManifest, SnapshotReceiver } from "./store.ts";
 
@@ -21,13 +21,13 @@ interface Arrival {
 }
 
 export class SnapshotInbox {
-  readonly #shelf: SnapshotShelf;
+  readonly #snapshots: SnapshotStore;
   #coming: Arrival | undefined;
   /** Complete snapshots, oldest first. */
   readonly #whole: Arrival[] = [];
 
-  constructor(shelf: SnapshotShelf) {
-    this.#shelf = shelf;
+  constructor(snapshots: SnapshotStore) {
+    this.#snapshots = snapshots;
   }
 
   /** Like `receiveSnapshot` of the store. */
@@ -41,7 +41,7 @@ export class SnapshotInbox {
       return this.#receiver(known);
     }
     const before = this.#coming;
-    const id = this.#shelf.next();
+    const id = this.#snapshots.next();
     const tally = new SnapshotTally();
     const arrival = { id, manifest, tally, writing: undefined };
     this.#coming = arrival;
@@ -84,7 +84,7 @@ export class SnapshotInbox {
     this.#checkCurrent(arrival);
     if (arrival.writing) throw busy();
     arrival.tally.checkNext(arrival.manifest, chunk, data);
-    arrival.writing = this.#shelf.write(arrival.id, chunk, data).then(() =>
+    arrival.writing = this.#snapshots.write(arrival.id, chunk, data).then(() =>
       arrival.tally.add(data)
     );
     try {
@@ -120,7 +120,7 @@ export class SnapshotInbox {
   async #drop(arrival: Arrival | undefined): Promise<void> {
     if (arrival === undefined) return;
     await arrival.writing?.catch(() => {});
-    await this.#shelf.drop(arrival.id);
+    await this.#snapshots.drop(arrival.id);
   }
 }
 

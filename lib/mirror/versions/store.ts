@@ -8,7 +8,7 @@ import type {
   SourceColumn,
   SourceTable,
 } from "../../data/table_change.ts";
-import type { Part, Shelf } from "../whole/shelf.ts";
+import type { Part, PendingTransaction } from "../whole/pending_transaction.ts";
 import type { Misfit } from "../stops.ts";
 import type { StoreEditor } from "./store_editor.ts";
 
@@ -22,9 +22,11 @@ export interface MirrorStore extends Disposable {
   /** Only for a target with transactions. It runs all steps of a batch as one. */
   atomically?(work: () => Promise<void>): Promise<void>;
   /** Only for a target with `atomically`. */
-  readonly shelf?: Pick<Shelf, "lastNote" | "read"> & {
-    put(part: Part): Promise<void>;
-  };
+  readonly pendingTransaction?:
+    & Pick<PendingTransaction, "lastNote" | "read">
+    & {
+      put(part: Part): Promise<void>;
+    };
   /** Without it, each migration costs a copy. */
   readonly editor?: StoreEditor;
   /** Only for a target that a late write can harm. */

@@ -18,7 +18,7 @@ import { checkMirror } from "../owners.ts";
 import { MirrorSession } from "../session.ts";
 import { TableWait } from "../stops.ts";
 import type { MirrorTarget } from "../target.ts";
-import type { Shelf } from "../whole/shelf.ts";
+import type { PendingTransaction } from "../whole/pending_transaction.ts";
 import { mirrorWriter } from "../writer.ts";
 import { Marks } from "./marks.ts";
 import type { MirrorStore } from "./store.ts";
@@ -69,7 +69,7 @@ export class StoreTarget implements MirrorTarget {
   readonly lanes: number;
   readonly checksAtOnce: number;
   readonly marks: Marks;
-  readonly shelf: Shelf | undefined;
+  readonly pendingTransaction: PendingTransaction | undefined;
   /** Shrinks while rows are so large that a read has too many bytes. */
   keysInRead: number = mirrorReadKeysMax;
   /** The position in the store's `DeleteLog`, and that of the last change of this write. */
@@ -92,13 +92,13 @@ export class StoreTarget implements MirrorTarget {
     // A store with transactions has one connection.
     this.lanes = store.atomically ? 1 : mirrorLanes;
     this.checksAtOnce = store.atomically ? 1 : mirrorChecksAtOnce;
-    const { shelf } = store;
-    this.shelf = shelf && {
-      ...shelf,
+    const { pendingTransaction } = store;
+    this.pendingTransaction = pendingTransaction && {
+      ...pendingTransaction,
       isFenced: false,
       put: async (part, work) => {
         await work?.();
-        await shelf.put(part);
+        await pendingTransaction.put(part);
       },
       atomically: (work) => this.#atomically(work),
     };

@@ -1,5 +1,5 @@
 /**
- * The changes of a transaction whose end has not arrived. They lie on the target's shelf, so their records can be
+ * The changes of a transaction whose end has not arrived. They lie in a table of the target, so their records can be
  * acknowledged, and a transaction of any size needs the memory of one batch.
  */
 import { Buffer } from "node:buffer";
@@ -11,7 +11,7 @@ import type { ChangeCursor } from "../cursor.ts";
 import type { History } from "../history.ts";
 import { mirrorKeptPartBytes } from "../limits.ts";
 import { Overtaken } from "../stops.ts";
-import type { Shelf } from "./shelf.ts";
+import type { PendingTransaction } from "./pending_transaction.ts";
 import type { OpenTransaction } from "./sorting.ts";
 
 /** The stored form. Later versions must read it. */
@@ -25,17 +25,17 @@ interface Note {
 }
 
 /** No table has this name. The history has `highest` as its mark, while changes are kept. */
-const shelfName = { schema: "", name: "" };
+const pendingName = { schema: "", name: "" };
 
 export class KeptChanges {
   /** All kept records, if they are few and this session has stored them. */
   atHand: Uint8Array | undefined;
-  readonly #shelf: Shelf;
+  readonly #pendingTransaction: PendingTransaction;
   readonly #history: History;
   #note: Note | undefined;
 
-  constructor(shelf: Shelf, history: History) {
-    this.#shelf = shelf;
+  constructor(pendingTransaction: PendingTransaction, history: History) {
+    this.#pendingTransaction = pendingTransaction;
     this.#history = history;
   }
 
@@ -50,7 +50,7 @@ export class KeptChanges {
   /** Stops the mirror if the target has lost kept changes. A new origin copies all tables, so it needs none. */
   async load({ table, position }: ChangeCursor): Promise<void> {
     const { origin } = table, history = this.#history;
-    const text = await this.#shelf.lastNote(origin);
+    const text = await this.#pendingTransaction.lastNote(origin);
     if (origin === this.origin && text === JSON.stringify(this.#note)) return;
     const stored: Note | undefined = text && JSON.parse(text);
     if (origin !== this.origin) await history.load(origin);
@@ -58,7 +58,7 @@ export class KeptChanges {
     this.#note = stored?.origin === origin
       ? stored
       : { origin, highest: "", parts: 0 };
-    const highest = history.markOf(shelfName) ?? "";
+    const highest = history.markOf(pendingName) ?? "";
     if (highest > this.#note.highest) {
       await history.requireAccepted(
         table,
@@ -76,7 +76,7 @@ export class KeptChanges {
   async *batches(memory: ByteWriter): AsyncGenerator<BatchView> {
     memory.length = 0;
     for (let number = 0; number < this.#note!.parts; number++) {
-      const part = await this.#shelf.read(number);
+      const part = await this.#pendingTransaction.read(number);
       if (!part) throw new Overtaken();
       memory.reserve(part.size - memory.length);
       memory.raw(inflateRawSync(Buffer.from(part.data, "base64")));
@@ -117,7 +117,7 @@ export class KeptChanges {
     for (let n = 0; n === 0 || n < count; n++) {
       const at = n * mirrorKeptPartBytes;
       const bytes = records.subarray(at, at + mirrorKeptPartBytes);
-      await this.#shelf.put({
+      await this.#pendingTransaction.put({
         number: first + n,
         note: JSON.stringify(n + 1 < count ? before : after),
         size,
@@ -126,6 +126,6 @@ export class KeptChanges {
     }
     this.#note = after;
     this.atHand = after.parts === 1 ? records.slice() : undefined;
-    this.#history.mark(shelfName, open && highest);
+    this.#history.mark(pendingName, open && highest);
   }
 }

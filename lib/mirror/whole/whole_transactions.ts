@@ -11,32 +11,33 @@ import { ChangeCursor } from "../cursor.ts";
 import type { MirrorEngine } from "../engine.ts";
 import { mirrorBatchBytes, mirrorKeptPartBytes } from "../limits.ts";
 import { KeptChanges } from "./kept_changes.ts";
-import type { Shelf } from "./shelf.ts";
+import type { PendingTransaction } from "./pending_transaction.ts";
 import { type Sorted, sortRecords } from "./sorting.ts";
 
 const recordTag = 0x12;
 
 export class WholeTransactions {
   readonly #engine: MirrorEngine;
-  readonly #shelf: Shelf;
+  readonly #pendingTransaction: PendingTransaction;
   readonly #kept: KeptChanges;
   /** Reused memory: `#joined` for the engine's records, and `#unfinished` for the kept records. */
   readonly #joined = new ByteWriter();
   readonly #unfinished = new ByteWriter();
 
-  constructor(engine: MirrorEngine, shelf: Shelf) {
+  constructor(engine: MirrorEngine, pendingTransaction: PendingTransaction) {
     this.#engine = engine;
-    this.#shelf = shelf;
-    this.#kept = new KeptChanges(shelf, engine.session.history);
+    this.#pendingTransaction = pendingTransaction;
+    this.#kept = new KeptChanges(pendingTransaction, engine.session.history);
   }
 
-  /** Resolves when each record is durable, in its table or on the shelf. */
+  /** Resolves when each record is durable, in its table or in the pending transaction. */
   async write(all: BatchView, timeoutMs: number): Promise<void> {
     const { lead } = this.#engine.session;
     for (let batch = all; batch.count > 0;) {
       const changes = new ChangeCursor(batch, timeoutMs).moveTo(0);
       const { origin } = changes.table, kept = this.#kept;
-      let sorted = kept.origin === origin && this.#shelf.isFenced &&
+      let sorted = kept.origin === origin &&
+        this.#pendingTransaction.isFenced &&
         sortRecords(batch, origin, kept.open);
       if (!sorted || !this.#meetsFence(sorted)) {
         await kept.load(changes);
@@ -85,7 +86,7 @@ export class WholeTransactions {
       await kept.replace(records, open, () => write(...lists));
     } else {
       await write(ahead);
-      const writing = this.#shelf.atomically(async () => {
+      const writing = this.#pendingTransaction.atomically(async () => {
         // After a timeout the stage halves its batch, which would not make these smaller.
         for await (const each of kept.batches(this.#joined)) {
           await this.#engine.write(each, 0);

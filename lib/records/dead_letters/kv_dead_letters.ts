@@ -24,7 +24,7 @@ import { SteadyClock } from "../../base/steady_clock.ts";
 import type { EndedLetters } from "./ended_letters.ts";
 import type { ErasingKv, LetterWrite } from "./erasing_kv.ts";
 import type { LetterNote } from "./letter_note.ts";
-import type { SpareShelf } from "./spare_shelf.ts";
+import type { SpareStore } from "./spare_store.ts";
 import { StoreSpares } from "./store_spares.ts";
 import type {
   KeptLetter,
@@ -52,7 +52,7 @@ import { checkOpen } from "../../metadata/store/store_refusals.ts";
 export interface KvDeadLettersParts extends LetterIntakeParts {
   readonly kv: ErasingKv;
   readonly note: LetterNote;
-  readonly shelf: SpareShelf;
+  readonly spareStore: SpareStore;
   readonly ended: EndedLetters;
   /** Name of the store in messages. */
   readonly place: string;

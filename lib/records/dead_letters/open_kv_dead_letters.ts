@@ -38,7 +38,7 @@ import {
 } from "./erasing_kv.ts";
 import type { LetterAges } from "./letter_lifetime.ts";
 import { type LetterNote, readNote } from "./letter_note.ts";
-import { SpareShelf } from "./spare_shelf.ts";
+import { SpareStore } from "./spare_store.ts";
 import { LetterIds } from "./letter_id.ts";
 import { LetterIndex } from "./letter_index.ts";
 import { damagedLetters } from "./letter_reader.ts";
@@ -176,7 +176,7 @@ interface FoundLetters {
   readonly writer: LetterWriter;
   readonly kv: ErasingKv;
   readonly note: LetterNote;
-  readonly shelf: SpareShelf;
+  readonly spareStore: SpareStore;
   readonly ended: EndedLetters;
   readonly lastId: string | undefined;
 }
@@ -218,14 +218,15 @@ async function recover(
     index.nextGeneration = note.generation;
     const claimed = { ...identity, incarnation, storeId };
     const own = claim(kv, claimed, note, time);
-    const writer = new LetterWriter(own), shelf = new SpareShelf(own, writer);
+    const writer = new LetterWriter(own),
+      spareStore = new SpareStore(own, writer);
     at = "a spare";
-    const leftovers = await shelf.load((prefix) => readAll(kv, prefix));
+    const leftovers = await spareStore.load((prefix) => readAll(kv, prefix));
     at = "the id of a deleted dead letter";
     const ended = new EndedLetters();
     await ended.load((prefix) => readAll(kv, prefix));
     await writer.write([...leftovers, ...clearUp(index, intents)]);
-    return { storeId, kv: own, note, writer, shelf, ended, lastId };
+    return { storeId, kv: own, note, writer, spareStore, ended, lastId };
   } catch (error) {
     if (!(error instanceof RecordError)) throw error;
     throw lost(place, `${at} ${error.message}`, error);

@@ -12,12 +12,12 @@ import { type LetterReader, portions } from "./letter_reader.ts";
 import { decodeHead, encodeWhole } from "./letter_record.ts";
 import { joinRecords, splitRecords } from "./letter_source.ts";
 import type { LetterWriter } from "./letter_writer.ts";
-import type { Spare, SpareShelf } from "./spare_shelf.ts";
+import type { Spare, SpareStore } from "./spare_store.ts";
 
 export interface StoreSparesParts {
   readonly index: LetterIndex;
   readonly note: LetterNote;
-  readonly shelf: SpareShelf;
+  readonly spareStore: SpareStore;
   readonly ended: EndedLetters;
   readonly writer: LetterWriter;
   readonly reader: LetterReader;
@@ -34,14 +34,14 @@ export interface SpareFollower {
 }
 
 export class StoreSpares {
-  readonly shelf: SpareShelf;
+  readonly spareStore: SpareStore;
   readonly index: Pick<LetterIndex, "get" | "nextGeneration">;
   readonly slices: StoreSparesParts["slices"];
   readonly #parts: StoreSparesParts;
 
   constructor(parts: StoreSparesParts) {
     this.#parts = parts;
-    this.shelf = parts.shelf;
+    this.spareStore = parts.spareStore;
     this.index = parts.index;
     this.slices = parts.slices;
   }
@@ -89,8 +89,8 @@ export class StoreSpares {
     ids: readonly string[],
     onDamage: () => Promise<void>,
   ): Promise<void> {
-    const { index, intake, shelf } = this.#parts;
-    const { spares } = shelf.lots.get(lot) ?? {};
+    const { index, intake, spareStore } = this.#parts;
+    const { spares } = spareStore.lots.get(lot) ?? {};
     const sized = ids.map((id) => ({ id, bytes: spares!.get(id)!.bytes }));
     for (const portion of portions(sized, lettersAtOnceMax)) {
       const some = portion.map(({ id }) => id);
@@ -100,7 +100,7 @@ export class StoreSpares {
       // If one were discarded before its spare is deleted, a crash could bring it back.
       const held = some.filter((id) => index.hold(id));
       try {
-        await shelf.change(lot, { deleted: some });
+        await spareStore.change(lot, { deleted: some });
       } finally {
         for (const id of held) index.release(id);
       }
@@ -129,7 +129,10 @@ export class StoreSpares {
 
   async #letterOf(lot: string, id: string): Promise<FailedRecord | undefined> {
     try {
-      const { head, inline } = decodeHead(await this.shelf.read(lot, id), id);
+      const { head, inline } = decodeHead(
+        await this.spareStore.read(lot, id),
+        id,
+      );
       const records = splitRecords(inline);
       return { ...head, ...records, replayOf: undefined, keptAs: id };
     } catch (error) {

@@ -17,7 +17,7 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import { joinBytes } from "../../metadata/store/record.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
-import type { Spare } from "../../records/dead_letters/spare_shelf.ts";
+import type { Spare } from "../../records/dead_letters/spare_store.ts";
 import type { StoreSpares } from "../../records/dead_letters/store_spares.ts";
 import { spareCallMs, spareIdBytes } from "../limits.ts";
 import { reporters, reportOf } from "./letter_reports.ts";
@@ -57,14 +57,14 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
   async *listSpares(
     { lot, session }: ListSparesRequest,
   ): AsyncGenerator<SpareList, void, void> {
-    const { spares: { shelf }, storeId } = this.#parts;
+    const { spares: { spareStore }, storeId } = this.#parts;
     requiredString("session", session);
     await this.#lots.run([requiredString("lot", lot)], () => {
       this.#sessions.set(lot, { id: session, begun: [] });
       return Promise.resolve();
     });
     let page: SpareList = { storeId, ids: [], generations: [] };
-    for (const [id, { generation }] of shelf.lots.get(lot)?.spares ?? []) {
+    for (const [id, { generation }] of spareStore.lots.get(lot)?.spares ?? []) {
       page.ids.push(id);
       page.generations.push(generation);
       if (page.ids.length < this.#idsAtOnce) continue;
@@ -77,7 +77,7 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
   keepSpares = async (
     request: KeepSparesRequest,
   ): Promise<KeepSparesResponse> => {
-    const { spares: { shelf }, replicated: { state } } = this.#parts;
+    const { spares: { spareStore }, replicated: { state } } = this.#parts;
     const { lot, deleted } = request;
     const asked = integerOption("below", request.below, 0, 0);
     await this.#lots.run([lot], async () => {
@@ -99,8 +99,8 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
           bytes: joinBytes(session.begun.splice(0)),
         });
       }
-      const below = Math.max(asked, shelf.lots.get(lot)?.below ?? 0);
-      await shelf.change(lot, { kept, deleted, below });
+      const below = Math.max(asked, spareStore.lots.get(lot)?.below ?? 0);
+      await spareStore.change(lot, { kept, deleted, below });
     });
     return {};
   };
@@ -111,9 +111,10 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
 
   /** Takes the steps that the lots need now. */
   async tend(): Promise<void> {
-    const { spares: { shelf }, replicated: { state }, identity } = this.#parts;
+    const { spares: { spareStore }, replicated: { state }, identity } =
+      this.#parts;
     const orphans = orphansIn(state, identity.clusterId).map(({ lot }) => lot);
-    const lots = [...new Set([...shelf.lots.keys(), ...orphans])]
+    const lots = [...new Set([...spareStore.lots.keys(), ...orphans])]
       .filter((lot) => this.#stepOf(lot) !== "none");
     const ends = await Promise.allSettled(
       lots.map((lot) => this.#lots.run([lot], () => this.#tendLot(lot))),
@@ -141,7 +142,7 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
     const place = reporters(state)
       .map((id) => reportOf(state, identity.clusterId, id)?.spares)
       .find((each) => each?.lot === lot);
-    const below = spares.shelf.lots.get(lot)?.below;
+    const below = spares.spareStore.lots.get(lot)?.below;
     return holderStep(
       { below, place, orphan: orphanOf(state, lot) },
       { nodeId: identity.nodeId, storeId },
@@ -149,17 +150,17 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
   }
 
   async #drop(lot: string): Promise<void> {
-    const { shelf } = this.#parts.spares;
+    const { spareStore } = this.#parts.spares;
     // After a crash, the rest must not pass for a whole lot.
-    await shelf.change(lot, { below: 0 });
+    await spareStore.change(lot, { below: 0 });
     for (const deleted of this.#idsIn(lot)) {
-      await shelf.change(lot, { deleted });
+      await spareStore.change(lot, { deleted });
     }
   }
 
   async #adopt(orphan: Orphan): Promise<void> {
     const { lost, spares, identity: { nodeId }, storeId, signal } = this.#parts;
-    const { lot } = orphan, below = spares.shelf.lots.get(lot)?.below ?? 0;
+    const { lot } = orphan, below = spares.spareStore.lots.get(lot)?.below ?? 0;
     const own = { ...orphan, holder: { nodeId, storeId, below } };
     if (orphan.state === "lost" && isWholeLot(orphan.holder, own.holder)) {
       const pipelineIds = orphan.report.pipelines.map(([id]) => id);
@@ -171,7 +172,7 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
     for (const ids of this.#idsIn(lot)) {
       signal.throwIfAborted();
       const known = await this.#knownOf(ids, asked);
-      await spares.shelf.change(lot, { deleted: [...known] });
+      await spares.spareStore.change(lot, { deleted: [...known] });
       const fresh = ids.filter((id) => !known.has(id));
       await spares.adopt(lot, fresh, () => lost.keepGaps(orphan));
       letters += fresh.length;
@@ -207,7 +208,7 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
   /** The caller may delete each slice before it takes the next one. */
   *#idsIn(lot: string): Generator<string[], void, void> {
     const ids = [
-      ...this.#parts.spares.shelf.lots.get(lot)?.spares.keys() ?? [],
+      ...this.#parts.spares.spareStore.lots.get(lot)?.spares.keys() ?? [],
     ];
     for (let from = 0; from < ids.length; from += this.#idsAtOnce) {
       yield ids.slice(from, from + this.#idsAtOnce);

@@ -11,7 +11,7 @@ import { sparesService } from "../../../proto/services.ts";
 import { withTimeout } from "../../base/pause.ts";
 import type { Asking, Peers } from "../../hosting/placement/peers.ts";
 import { portions } from "../../records/dead_letters/letter_reader.ts";
-import type { Spare } from "../../records/dead_letters/spare_shelf.ts";
+import type { Spare } from "../../records/dead_letters/spare_store.ts";
 import type { StoreSpares } from "../../records/dead_letters/store_spares.ts";
 import { lettersAtOnceMax } from "../../records/limits.ts";
 import { spareCallMs, spareIdBytes } from "../limits.ts";

@@ -21,7 +21,7 @@ import { Memory } from "./memory.ts";
 interface Subject {
   open(stage: StageContext): Promise<DirectSink>;
   query(text: string): Promise<readonly unknown[]>;
-  readonly shelf: string;
+  readonly keptTable: string;
 }
 
 testOrSkip(postgresMissing, "whole transactions in PostgreSQL", async (t) => {
@@ -30,7 +30,7 @@ testOrSkip(postgresMissing, "whole transactions in PostgreSQL", async (t) => {
   const subject: Subject = {
     open: (stage) => openSink(postgres, options, stage),
     query: (text) => server.sql.unsafe(text).values(),
-    shelf: "conveyor.kept_changes",
+    keptTable: "conveyor.kept_changes",
   };
   await runSteps(t, subject);
 
@@ -91,7 +91,7 @@ testOrSkip(postgresMissing, "whole transactions in PostgreSQL", async (t) => {
     const big = "x".repeat(2 * mirrorKeptPartBytes);
     const all = c.transaction(c.put({ id: 1, email: "", big }), ...puts(2));
     const alter = (how: string) =>
-      subject.query(`alter table ${subject.shelf} ${how}`);
+      subject.query(`alter table ${subject.keptTable} ${how}`);
     await using failing = await open();
     await alter("add constraint one_part check (number = 0) not valid");
     await assertRejects(
@@ -131,7 +131,7 @@ Deno.test("whole transactions in SQLite", async (t) => {
   await runSteps(t, {
     open: (stage) => openSink(sqlite, options, stage),
     query: (text) => Promise.resolve(file.values(text)),
-    shelf: "_conveyor_kept_changes",
+    keptTable: "_conveyor_kept_changes",
   });
 });
 
@@ -210,7 +210,7 @@ async function runSteps(t: Deno.TestContext, subject: Subject): Promise<void> {
         `${big.length}`,
       );
       assertEquals(
-        `${await subject.query(`select max(size) from ${subject.shelf}`)}`,
+        `${await subject.query(`select max(size) from ${subject.keptTable}`)}`,
         "0",
       );
     },
@@ -259,7 +259,7 @@ async function runSteps(t: Deno.TestContext, subject: Subject): Promise<void> {
           for (const record of all.slice(0, 2)) await sink.write([record]);
         }
         await subject.query(
-          `delete from ${subject.shelf} where number in (${parts})`,
+          `delete from ${subject.keptTable} where number in (${parts})`,
         );
         await using sink = await open();
         await assertRejects(

@@ -183,15 +183,15 @@ export class Transactions {
     this.#first = this.#last = -1;
     this.#notices = this.#lastPositionAt = 0;
     try {
-      const { ledger, session, shelf } = this.#target;
+      const { ledger, session, pendingTransaction } = this.#target;
       const isLast = last === changes.batch.count - 1 && !this.#hasFailed;
-      if (isLast) statements.push(...shelf.pending);
+      if (isLast) statements.push(...pendingTransaction.pending);
       const work = this.#upTo(
         reached,
         () => ledger.commit({ position, statements, timeoutMs }),
       );
       await (longStep ? session.takeTime(longStep, work) : work);
-      if (isLast) shelf.pending = [];
+      if (isLast) pendingTransaction.pending = [];
       this.#size = Math.min(changes.batch.count, 2 * this.#size);
     } catch (error) {
       changes.moveTo(first);
@@ -211,8 +211,9 @@ export class Transactions {
 
   /** `work` writes the records up to `last`. Readers see them when their transaction of the source is complete. */
   async #upTo(last: number, work?: () => Promise<void>): Promise<void> {
-    const { ledger, shelf } = this.#target;
-    const goesOn = shelf.isApplying || this.changes.goesOnAfter(last);
+    const { ledger, pendingTransaction } = this.#target;
+    const goesOn = pendingTransaction.isApplying ||
+      this.changes.goesOnAfter(last);
     if (goesOn && work) await ledger.hold();
     await work?.();
     if (!goesOn) await ledger.release();

@@ -200,21 +200,21 @@ Deno.test("a file is rewritten only if something was deleted, or if a release wi
 Deno.test("spares fill a commit, and a step of an erasure, although their keys are long", () =>
   inFolder(async (folder) => {
     await using letters = await openLetters(folder);
-    const { shelf } = letters.spares, sizes = [100, 1_500];
+    const { spareStore } = letters.spares, sizes = [100, 1_500];
     for (const [at, bytes] of sizes.entries()) {
       const kept = Array.from({ length: 1_000 }, (_, n) => ({
         id: `${`${n}`.padStart(12, "0")}-000000-${firstSidecarNumber}`,
         generation: n + 1,
         bytes: new Uint8Array(bytes),
       }));
-      await shelf.change(`${at}`.repeat(36), { kept });
+      await spareStore.change(`${at}`.repeat(36), { kept });
     }
     await fill(letters);
     await letters.discard({ pipelineId: "gone" });
     await letters.close();
     assertEquals(filesWith(folder, marker), []);
     await using again = await openLetters(folder);
-    const lots = [...again.spares.shelf.lots.values()];
+    const lots = [...again.spares.spareStore.lots.values()];
     assertEquals(lots.map(({ spares }) => spares.size), [1_000, 1_000]);
   }));
 

@@ -1,12 +1,12 @@
 /**
- * Stores the chunks of snapshots by number. A snapshot on the shelf does not count until the store
+ * Stores the chunks of snapshots by number. A snapshot here does not count until the store
  * activates it. Others may be deleted.
  */
 import type { Pace } from "./pace.ts";
 import { SnapshotTally } from "./snapshot_tally.ts";
 
 /** Snapshots by number, with their chunks in order. */
-export interface SnapshotShelf {
+export interface SnapshotStore {
   /** An unused snapshot number. */
   next(): number;
   /** Stores chunk number `chunk` of snapshot `id`. It is durable when the promise resolves. */
@@ -19,8 +19,8 @@ export interface SnapshotShelf {
  * Stores `chunks` as snapshot `id`, slowed down by `pace`. If a chunk cannot be read, deletes the
  * snapshot.
  */
-export async function shelve(
-  shelf: SnapshotShelf,
+export async function storeChunks(
+  snapshots: SnapshotStore,
   id: number,
   chunks: Iterable<Uint8Array>,
   pace?: Pace,
@@ -28,9 +28,9 @@ export async function shelve(
   const tally = new SnapshotTally();
   const source = chunks[Symbol.iterator]();
   for (;;) {
-    const data = await drawn(source, () => shelf.drop(id));
+    const data = await drawn(source, () => snapshots.drop(id));
     if (data === undefined) return tally;
-    await shelf.write(id, tally.chunks, data);
+    await snapshots.write(id, tally.chunks, data);
     tally.add(data);
     await pace?.step();
   }

@@ -30,13 +30,13 @@ export interface Spare {
   readonly bytes: Uint8Array;
 }
 
-export interface ShelvedSpare {
+export interface StoredSpare {
   readonly generation: number;
   readonly bytes: number;
 }
 
 export interface Lot {
-  readonly spares: Map<string, ShelvedSpare>;
+  readonly spares: Map<string, StoredSpare>;
   /** The lot has a spare of each dead letter with a lower generation. */
   below: number;
 }
@@ -52,7 +52,7 @@ const sparePrefix = "s", lotPrefix = "l";
 const partBytesMax = kvValueBytesMax - 128;
 
 /** The caller makes one change of a lot at a time. */
-export class SpareShelf {
+export class SpareStore {
   readonly #kv: Pick<ErasingKv, "get">;
   readonly #writer: LetterWriter;
   readonly #lots: Map<string, Lot> = new Map();
@@ -161,7 +161,7 @@ function partWrites(
 function removals(
   name: string,
   id: string,
-  spare: ShelvedSpare | undefined,
+  spare: StoredSpare | undefined,
 ): LetterWrite[] {
   if (spare === undefined) return [];
   return Array.from(

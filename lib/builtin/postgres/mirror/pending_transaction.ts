@@ -1,5 +1,8 @@
 /** `conveyor.kept_changes` has the start of a transaction whose end has not arrived. It is written through the ledger. */
-import type { Part, Shelf } from "../../../mirror/whole/shelf.ts";
+import type {
+  Part,
+  PendingTransaction,
+} from "../../../mirror/whole/pending_transaction.ts";
 import { mirrorStop } from "../../../mirror/stops.ts";
 import { postgresStatementTimeoutMs } from "../limits.ts";
 import { userOf } from "./advice.ts";
@@ -19,7 +22,7 @@ const creation = `
   alter table ${table} alter data set storage external;
   ${sharing(table)}`;
 
-export class PostgresShelf implements Shelf {
+export class PostgresPendingTransaction implements PendingTransaction {
   readonly isFenced = true;
   /** Statements that may share the last commit of a batch, which then removes them. */
   pending: readonly Statement[] = [];

@@ -7,10 +7,10 @@ const creation = `create table if not exists _conveyor_kept_changes (
   mirror text, number integer, note text not null, size integer not null, data text not null,
   primary key (mirror, number))`;
 
-export function shelfIn(
+export function pendingTransactionIn(
   database: Database,
   mirror: string,
-): NonNullable<MirrorStore["shelf"]> {
+): NonNullable<MirrorStore["pendingTransaction"]> {
   const fail = (error: unknown) => Promise.reject(database.fault(error));
   const first = <Row>(query: string, ...values: number[]) =>
     Promise.try(() =>

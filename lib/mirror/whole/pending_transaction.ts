@@ -1,7 +1,7 @@
 /** What a target with transactions must offer, so that its readers see only whole transactions of the source. */
 
 /** A table at the target for the changes of a transaction whose end has not arrived. It has numbered parts. */
-export interface Shelf {
+export interface PendingTransaction {
   /** True if each write of the target fails if another router has written since `lastNote`. */
   readonly isFenced: boolean;
   /** The note of the last part. It is found by the count of the parts, so a missing one shows as a loss. */
