@@ -5,7 +5,7 @@ import { notAccepted } from "../base/errors.ts";
 import { driveOf, type System, withSlashes } from "../base/systems.ts";
 import { formatOfName } from "../formats/format.ts";
 import type { Address, Surroundings } from "../connector/address.ts";
-import { serverOf } from "../connector/place.ts";
+import { serverOf } from "../connector/data_location.ts";
 import { databaseAt } from "./database_addresses.ts";
 import { pathTest } from "./file/path_pattern.ts";
 import { bucketLogin } from "./s3/address.ts";

@@ -6,7 +6,7 @@ import {
   type Surroundings,
   variablesText,
 } from "../connector/address.ts";
-import { serverOf } from "../connector/place.ts";
+import { serverOf } from "../connector/data_location.ts";
 import { identifier } from "../sql/clauses.ts";
 import { databasesOf } from "./postgres/definition.ts";
 import { withVariables } from "./postgres/login/variables.ts";

@@ -1,7 +1,7 @@
 /** What a source with a cursor reads, in a form that shows the effect of an edit without asking a server. */
 
 export interface Input {
-  /** As in a `Place`. Empty if `names` says all. */
+  /** As in a `DataLocation`. Empty if `names` says all. */
   readonly servers: readonly string[];
   /** The word for each of `names`: `topic`. */
   readonly kind: string;

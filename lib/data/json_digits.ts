@@ -23,7 +23,7 @@ export class UnwritableValue extends TypeError {
 type Name = string | number;
 
 /** A number in the document. */
-export interface Place {
+export interface DocumentNumber {
   readonly holder: Holder;
   readonly name: Name;
   readonly text: string;
@@ -66,7 +66,7 @@ export class JsonDigits {
   readonly #groups = new Map<number | string, SameDouble>();
 
   /** `odd` are the numbers below `root` that JavaScript prints differently. */
-  constructor(root: Holder, odd: readonly Place[]) {
+  constructor(root: Holder, odd: readonly DocumentNumber[]) {
     JsonDigits.isUsed = true;
     const groups = this.#groups;
     for (const place of odd) {
@@ -142,15 +142,15 @@ export class JsonDigits {
 
 /** All numbers of a document that are one double. */
 class SameDouble {
-  readonly places: Place[] = [];
+  readonly places: DocumentNumber[] = [];
   isAssigned = false;
   readonly #value: number;
   /** The text of all places. Undefined if they differ. */
   #text: string | undefined;
-  #byName: Map<Name, Place[]> | undefined;
-  #byHolder: Map<Holder, Map<Name, Place>> | undefined;
+  #byName: Map<Name, DocumentNumber[]> | undefined;
+  #byHolder: Map<Holder, Map<Name, DocumentNumber>> | undefined;
   /** If the places are watched, how often each was read, in the order of the first reads. */
-  #reads: Map<Place, number> | undefined;
+  #reads: Map<DocumentNumber, number> | undefined;
   #rounded: RoundedNumber | undefined;
 
   constructor(value: number) {
@@ -195,7 +195,7 @@ class SameDouble {
   /** Ignores a rounding that removes no digit, or that may be that of another number. */
   round(rounding: Rounding): void {
     const { scale, isDirect } = rounding, value = this.#value;
-    const isMeant = ({ text }: Place): boolean =>
+    const isMeant = ({ text }: DocumentNumber): boolean =>
       this.#reads
         ? this.#reads.size > 0
         : isDirect || isShort(value) && text.length > 16;
@@ -236,7 +236,7 @@ class SameDouble {
   }
 
   /** A spread reads each member once, so a member that is also rounded has more reads. */
-  #isReadMost(place: Place): boolean {
+  #isReadMost(place: DocumentNumber): boolean {
     const own = this.#reads?.get(place) ?? 0;
     return own > 0 &&
       this.#reads!.values().take(comparedHoldersMax).every((it) => it <= own);
@@ -260,7 +260,7 @@ class SameDouble {
 
   /** The text of a watched number at a new place. */
   #movedText(
-    reads: Map<Place, number>,
+    reads: Map<DocumentNumber, number>,
     holder: Holder | undefined,
     name: Name,
   ): string | undefined {
@@ -289,7 +289,7 @@ class SameDouble {
     );
   }
 
-  #watch(place: Place): void {
+  #watch(place: DocumentNumber): void {
     const { holder, name } = place, reads = this.#reads;
     Object.defineProperty(holder, name, {
       get: () => {
@@ -303,12 +303,12 @@ class SameDouble {
     });
   }
 
-  #named(name: Name): readonly Place[] {
+  #named(name: Name): readonly DocumentNumber[] {
     this.#byName ??= Map.groupBy(this.places, (place) => labelOf(place.name));
     return this.#byName.get(labelOf(name)) ?? [];
   }
 
-  #placesIn(holder: Holder): Map<Name, Place> | undefined {
+  #placesIn(holder: Holder): Map<Name, DocumentNumber> | undefined {
     if (!this.#byHolder) {
       const all = this.#byHolder = new Map();
       for (const place of this.places) {
@@ -321,10 +321,16 @@ class SameDouble {
 }
 
 /** The texts that all places of a list share, so that a long list is compared once. */
-const sharedTexts = new WeakMap<readonly Place[], string | undefined>();
+const sharedTexts = new WeakMap<
+  readonly DocumentNumber[],
+  string | undefined
+>();
 
 /** The text in the object that `copy` was made from. That object has the most equal members. */
-function copiedText(named: readonly Place[], copy: Holder): string | undefined {
+function copiedText(
+  named: readonly DocumentNumber[],
+  copy: Holder,
+): string | undefined {
   if (named.length > comparedHoldersMax) {
     if (!sharedTexts.has(named)) sharedTexts.set(named, sharedText(named));
     return sharedTexts.get(named);
@@ -341,13 +347,17 @@ function copiedText(named: readonly Place[], copy: Holder): string | undefined {
   return sharedText(named.filter((_, i) => scores[i] === best));
 }
 
-function sharedText(places: readonly Place[]): string | undefined {
+function sharedText(places: readonly DocumentNumber[]): string | undefined {
   const first = places[0]?.text;
   return places.every(({ text }) => text === first) ? first : undefined;
 }
 
 /** True if two members of one object have this order, there and in its `copy`. */
-function follows(place: Place, before: Place, copy: Holder): boolean {
+function follows(
+  place: DocumentNumber,
+  before: DocumentNumber,
+  copy: Holder,
+): boolean {
   return place.holder === before.holder &&
     [place.holder, copy].map(Object.keys).every((names) =>
       names.indexOf(`${place.name}`) > names.indexOf(`${before.name}`)

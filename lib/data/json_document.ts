@@ -3,7 +3,7 @@
  * has happened, and writes what the function returns with the digits that were read.
  */
 import type { ByteWriter } from "./byte_writer.ts";
-import { JsonDigits, type Place } from "./json_digits.ts";
+import { type DocumentNumber, JsonDigits } from "./json_digits.ts";
 import { lastMembers } from "./json_members.ts";
 import { readJson } from "./json_reader.ts";
 import type { Holder, JsonSource } from "./json_scan.ts";
@@ -25,7 +25,7 @@ export class JsonDocument {
   readonly #digits: JsonDigits | undefined;
 
   constructor(source: JsonSource, start: number, end: number) {
-    let odd: Place[] | undefined;
+    let odd: DocumentNumber[] | undefined;
     const members = end - start <= keptDocumentBytesMax && !lastMembers.isInUse
       ? lastMembers
       : undefined;

@@ -133,8 +133,8 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     [
       "doubts a call of a reread from the stored cursor on",
       "lib/records/pull/in_doubt_writes.ts",
-      "this.rereadFrom ?? placeOf",
-      "placeOf",
+      "this.rereadFrom ?? positionOf",
+      "positionOf",
     ],
     [
       "counts the wait while the target is down",

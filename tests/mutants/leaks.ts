@@ -143,7 +143,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_pods",
   filter: "records its headers",
   edits: [{
-    file: "lib/router/dashboard/places.ts",
+    file: "lib/router/dashboard/processes.ts",
     from: "this.#call(sidecarCallee(this.#parts, sidecar), getActivity, {})",
     to: "this.#call(sidecar.endpoint, getActivity, {})",
   }],

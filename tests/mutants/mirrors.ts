@@ -200,7 +200,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/mirror/postgres_mirror_trips",
   edits: [{
     file: "lib/builtin/postgres/mirror/table_copy.ts",
-    from: "target.known.noteWrite(place);",
+    from: "target.known.noteWrite(destination);",
     to: "",
   }],
 }, {

@@ -11,7 +11,7 @@ import {
   text,
   type ValuesOf,
 } from "../../connector/option.ts";
-import { serverAt } from "../../connector/place.ts";
+import { serverAt } from "../../connector/data_location.ts";
 import { hasReference } from "../../connector/references/secret_references.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login_plan.ts";
 

@@ -10,7 +10,7 @@ import { rereadCursorBytesMax } from "../../records/limits.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import type { LateWrites } from "../../records/pull/pull_supervisor.ts";
 import { warnOfLateWrite } from "../../records/pull/repairs.ts";
-import type { Place } from "../../records/pull/share_record.ts";
+import type { Position } from "../../records/pull/share_record.ts";
 import type { Share } from "../../records/pull/stored_share.ts";
 import type { OnLateWrite } from "./on_late_write.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
@@ -29,7 +29,7 @@ export interface LateWriteParts {
 export function lateWritesOf(parts: LateWriteParts): LateWrites {
   return {
     mayRepair: parts.onLateWrite === "reread",
-    placeOf: (share) => placeOf(parts.replicated.state, share),
+    positionOf: (share) => positionOf(parts.replicated.state, share),
     readsLatest: ({ sourceId }) =>
       factsOf(parts.replicated.state, sourceId)?.readsLatest ?? false,
     report: async (share, id, writers) => {
@@ -49,7 +49,7 @@ export function targetKeyOf(
   return notedParts(note, hosted.options);
 }
 
-function placeOf(state: State, { sourceId, partition }: Share): Place {
+function positionOf(state: State, { sourceId, partition }: Share): Position {
   const saved = storedCursor(state, sourceId, partition);
   const { epoch = 0 } = state.position(sourceId, partition) ?? {};
   const isUsable = saved?.epoch === epoch && canReread(state, sourceId) &&

@@ -29,7 +29,7 @@ import {
   type Job,
   nextGroup,
 } from "./progress.ts";
-import { CopyRecords, type Place } from "./records.ts";
+import { CopyRecords, type StreamPosition } from "./records.ts";
 import { SentTables } from "./sent_tables.ts";
 
 export interface ReadParts {
@@ -73,18 +73,18 @@ export abstract class MirrorRead<F extends Forms> {
   protected abstract pass(waitMs?: number): AsyncIterable<ReadEvent>;
   /** Replaces a batch of changes that lack values. It can change the copier's state. */
   protected complete?(batch: BatchBuilder): BatchParts | undefined;
-  protected abstract placeAt(position: string): Place;
+  protected abstract placeAt(position: string): StreamPosition;
   /** The place behind all that has passed. Undefined if the state is ahead of it. */
   protected abstract streamCursor(): string | undefined;
   /** A place behind all changes that have passed. It has the commit of an open transaction. */
   protected abstract reached(): Reached;
   /** Prepares the records of a step. Each place is not before the last one, and behind all earlier records if a copy begins or ends. */
-  protected abstract enter(arrival: Arrival<F>): Promise<() => Place>;
+  protected abstract enter(arrival: Arrival<F>): Promise<() => StreamPosition>;
   /** Adds a notice for each table whose last one is outdated. `settled` is given if the tables are of a step's catalog. */
   protected abstract announce(
     tables: readonly F["table"][],
     state: F["state"],
-    place: Place,
+    place: StreamPosition,
     settled?: Arrival<F>["settled"],
   ): Promise<void>;
   /** The next `announce` of this table adds a notice. */
@@ -202,7 +202,7 @@ export abstract class MirrorRead<F extends Forms> {
   /** Returns tables that have got a notice. */
   async #announceChanges(
     { before, settled, hasNewCatalog }: Arrival<F>,
-    place: Place,
+    place: StreamPosition,
   ): Promise<ReadonlySet<number>> {
     const { copier } = this, { state, toAnnounce } = copier;
     // A target that lacks rows must learn of each queued copy before the first one begins.
@@ -226,8 +226,8 @@ export abstract class MirrorRead<F extends Forms> {
 
   *#rows(
     reads: readonly Read<F>[],
-    place: Place,
-    end: Place,
+    place: StreamPosition,
+    end: StreamPosition,
   ): Generator<SourceEvent> {
     for (const { table, rows, release } of reads) {
       for (const block of this.records.blocks(table, rows, place)) {
@@ -253,7 +253,7 @@ export abstract class MirrorRead<F extends Forms> {
   async #beginNext(
     settled: Arrival<F>["settled"],
     announced: ReadonlySet<number>,
-    place: Place,
+    place: StreamPosition,
   ): Promise<void> {
     const { copier, stage: { memory, log } } = this;
     const lifted = await liftedState(memory, copier.state, place.position);

@@ -15,8 +15,8 @@ import {
 import type { TypedShape } from "../../table/block_types.ts";
 import { chunkEventBytes, chunkEventRecords } from "../limits.ts";
 
-/** The place in the stream at which records are added. */
-export interface Place {
+/** The position in the stream at which records are added. */
+export interface StreamPosition {
   readonly position: string;
   /** The entries that the changes of this source have. */
   readonly metadata: Readonly<Record<string, string>>;
@@ -77,7 +77,7 @@ export class CopyRecords {
   notice(
     table: NamedTable,
     notice: Notice,
-    place: Place,
+    place: StreamPosition,
     into?: BatchBuilder,
   ): void {
     const batch = this.#next(into);
@@ -94,7 +94,7 @@ export class CopyRecords {
   *blocks(
     table: CopiedTable,
     { lines, count }: CopiedRows,
-    place: Place,
+    place: StreamPosition,
   ): Generator<BatchBuilder | Block> {
     if (!lines) return void (this.#block = undefined);
     if (this.#batch) yield this.take()!;
@@ -118,7 +118,7 @@ export class CopyRecords {
   *rows(
     table: CopiedTable,
     chunk: CopiedRows,
-    place: Place,
+    place: StreamPosition,
   ): Generator<BatchBuilder> {
     const partsOf = (op: string, beforeRow: string): RowParts => ({
       head: viewOf(new TextEncoder().encode(headOf(op, table) + beforeRow)),
@@ -187,7 +187,7 @@ export function inspectedBatch(
   stage: StageName,
   table: CopiedTable,
   rows: CopiedRows,
-  metadata: Place["metadata"],
+  metadata: StreamPosition["metadata"],
 ): Uint8Array {
   const records = new CopyRecords(stage);
   const seconds = BigInt(Math.floor(systemClock.nowMs() / 1_000));
@@ -215,7 +215,7 @@ function headOf(op: string, { name }: CopiedTable): string {
 function sharedParts(
   op: string,
   { name, text }: NamedTable,
-  { position, metadata, eventTime }: Place,
+  { position, metadata, eventTime }: StreamPosition,
   more: Record<string, string>,
 ) {
   return {

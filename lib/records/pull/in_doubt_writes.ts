@@ -10,7 +10,7 @@ import {
   doubtIn,
   type InDoubtWrite,
   isOfLease,
-  type Place,
+  type Position,
   type ShareRecord,
   withDoubt,
   withoutLease,
@@ -23,7 +23,7 @@ export interface InDoubtWritesParts {
   readonly repairer: Pick<Repairer, keyof Repairer>;
   readonly room: WatchRoom;
   /** The stored cursor, as this router knows it. */
-  readonly placeOf: (share: Share) => Place;
+  readonly positionOf: (share: Share) => Position;
   /** True if a second read can give a newer record of a key in place of the first one. */
   readonly readsLatest: (share: Share) => boolean;
 }
@@ -36,7 +36,7 @@ export type StoreChange = (
 /** Calls of this tenure that their targets can still apply. */
 interface OwnCalls {
   readonly watch: Watch;
-  readonly from: Place;
+  readonly from: Position;
   readonly sinceMs: number;
   waitMs: number;
 }
@@ -44,7 +44,7 @@ interface OwnCalls {
 export class InDoubtWrites {
   readonly fence: Fence;
   /** Set during a reread, whose records are before the stored cursor. */
-  rereadFrom: Place | undefined;
+  rereadFrom: Position | undefined;
   readonly #share: Share;
   readonly #parts: InDoubtWritesParts;
   #own: readonly OwnCalls[] = [];
@@ -88,7 +88,7 @@ export class InDoubtWrites {
   ofLostHolder(): Pick<InDoubtWrite, "from" | "waitMs"> {
     const waits = this.writers.map(({ waitMs }) => waitMs);
     const waitMs = waits.length > 0 ? Math.max(...waits) : undefined;
-    return { from: this.#parts.placeOf(this.#share), waitMs };
+    return { from: this.#parts.positionOf(this.#share), waitMs };
   }
 
   /** The records of a fresh doubt come again, as the first ones of this tenure. Another doubt can name its keys. */
@@ -168,7 +168,8 @@ export class InDoubtWrites {
    * faults, a watch without that limit would never be due.
    */
   #watchFor(waitMs: number): Watch {
-    const { clock, room, placeOf } = this.#parts, nowMs = clock.monotonicMs();
+    const { clock, room, positionOf } = this.#parts,
+      nowMs = clock.monotonicMs();
     const last = this.#own.at(-1);
     if (
       last && (this.rereadFrom ?? last.from) === last.from &&
@@ -178,7 +179,7 @@ export class InDoubtWrites {
       return last.watch;
     }
     const watch = new Watch(`calls/${crypto.randomUUID()}`, room);
-    const from = this.rereadFrom ?? placeOf(this.#share);
+    const from = this.rereadFrom ?? positionOf(this.#share);
     this.#own = [...this.#own, { watch, from, sinceMs: nowMs, waitMs }];
     this.fence.watches.add(watch);
     return watch;

@@ -42,7 +42,7 @@ import { Ownership } from "./ownership.ts";
 
 export type LateWrites = Pick<
   TenureParts,
-  "mayRepair" | "placeOf" | "readsLatest" | "report"
+  "mayRepair" | "positionOf" | "readsLatest" | "report"
 >;
 
 export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {

@@ -21,7 +21,7 @@ import {
 import {
   type InDoubtWrite,
   isOfLease,
-  type Place,
+  type Position,
   repaired,
   rereadOf,
   type ShareRecord,
@@ -40,7 +40,7 @@ export interface Reread {
 export interface RepairsParts {
   readonly clock: Clock;
   readonly repairer: Pick<Repairer, keyof Repairer>;
-  readonly placeOf: (share: Share) => Place;
+  readonly positionOf: (share: Share) => Position;
   /** False if the operator wants only a report. */
   readonly mayRepair: boolean;
   /** Rejects with DataLoss if it cannot succeed later. */
@@ -189,10 +189,10 @@ export class Repairs {
     { leaseId, from }: InDoubtWrite,
     repair: Repair,
   ): Promise<boolean> {
-    const { repairer, placeOf, mayRepair, report } = this.#parts;
+    const { repairer, positionOf, mayRepair, report } = this.#parts;
     const share = this.#share;
     // After a reset, the operator has chosen what the targets get.
-    if (from.epoch !== placeOf(share).epoch) return true;
+    if (from.epoch !== positionOf(share).epoch) return true;
     const writers = repairer.writersOf(share.sourceId)
       .filter((writer) => isRepaired(repair, writer));
     // A dedupe stage would drop the records.
@@ -209,7 +209,7 @@ export class Repairs {
   }
 
   /** False if the source no longer has the records. */
-  async #reread(place: Place, repair: Repair): Promise<boolean> {
+  async #reread(place: Position, repair: Repair): Promise<boolean> {
     const { cursor: from } = place, { fence } = this.#doubts;
     const { signal } = this.#closing;
     if (from === undefined) return false;

@@ -17,19 +17,19 @@ import {
   selectLetters,
 } from "./letter_selection.ts";
 import { lettersPerPage, rowsMax, shownBytesMax } from "./limits.ts";
-import type { Places } from "./places.ts";
+import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { DiscardTally, Letter, LetterPage } from "./types.ts";
 
 /** The groups of the dead letters that the query selects, and the newest of these before the id `before`. */
 export async function listLetters(
-  places: Places,
+  processes: Processes,
   query: Query,
   closing: AbortSignal,
   reach: Reach | undefined,
 ): Promise<LetterPage> {
   const { ids, groups, warnings } = await selectLetters(
-    places,
+    processes,
     query,
     closing,
     reach,
@@ -41,7 +41,7 @@ export async function listLetters(
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
     const newest = ids.get(id)!.filter((each) => !before || each < before)
       .slice(-lettersPerPage - 1);
-    for await (const letter of lettersAt(places, id, newest, signal)) {
+    for await (const letter of lettersAt(processes, id, newest, signal)) {
       found.push(letterOf(failed(letter, reach), id, bytesMax));
     }
   });
@@ -57,18 +57,18 @@ export async function listLetters(
 
 /** Deletes the dead letters that the query selects, at the router that it names or at all. */
 export async function discardLetters(
-  places: Places,
+  processes: Processes,
   query: Query,
   closing: AbortSignal,
   reach: Reach | undefined,
 ): Promise<DiscardTally> {
-  const { ids, warnings } = await ofPipeline(places, query, closing, reach);
+  const { ids, warnings } = await ofPipeline(processes, query, closing, reach);
   const buffers: KeepingBuffer[] = [];
   let discarded = 0;
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
     for (const filter of filtersOf(ids.get(id))) {
       if (signal.aborted) return;
-      const result = await places.discard(id, filter);
+      const result = await processes.discard(id, filter);
       discarded += Number(result.discarded);
       buffers.push(...result.buffers);
     }
@@ -84,7 +84,7 @@ export async function discardLetters(
 
 /** One line of JSON for each selected dead letter. For each router that failed, a line has only `error`. */
 export async function* letterLines(
-  places: Places,
+  processes: Processes,
   { ids, warnings }: Selection,
   closing: AbortSignal,
   reach: Reach | undefined,
@@ -96,7 +96,7 @@ export async function* letterLines(
   for (const error of warnings) yield failure(error);
   for (const [nodeId, own] of ids) {
     try {
-      for await (const letter of lettersAt(places, nodeId, own, closing)) {
+      for await (const letter of lettersAt(processes, nodeId, own, closing)) {
         yield line(letterForm(failed(letter, reach)));
       }
     } catch (error) {
@@ -107,25 +107,25 @@ export async function* letterLines(
 
 /** A change must name a pipeline, so that a forgotten parameter does not mean all. */
 export function ofPipeline(
-  places: Places,
+  processes: Processes,
   query: Query,
   closing: AbortSignal,
   reach: Reach | undefined,
 ): Promise<Selection> {
   if (query.text("pipeline") !== "") {
-    return selectLetters(places, query, closing, reach);
+    return selectLetters(processes, query, closing, reach);
   }
   throw invalidArgument("pipeline", "must name a pipeline", "");
 }
 
 async function* lettersAt(
-  places: Places,
+  processes: Processes,
   nodeId: number,
   ids: readonly string[],
   signal: AbortSignal,
 ): AsyncGenerator<DeadLetter> {
   for (const filter of filtersOf(ids)) {
-    yield* places.letters(nodeId, filter, signal);
+    yield* processes.letters(nodeId, filter, signal);
   }
 }
 

@@ -12,7 +12,7 @@ import { plainSearch } from "../letters/cluster_letter_handler.ts";
 import { ofPipeline } from "./cluster_letters.ts";
 import { filterOf, filtersOf, onRouters } from "./letter_selection.ts";
 import { replayAnswerMs } from "./limits.ts";
-import type { Places } from "./places.ts";
+import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { ReplayList, ReplayView, StartedReplay } from "./types.ts";
 
@@ -21,13 +21,13 @@ import type { ReplayList, ReplayView, StartedReplay } from "./types.ts";
  * it. FailedPrecondition asks the question that `force=true` confirms.
  */
 export async function replayLetters(
-  places: Places,
+  processes: Processes,
   query: Query,
   by: CallContext,
   selection: LogFields,
 ): Promise<StartedReplay> {
   const { signal, reach } = by;
-  const { ids, warnings } = await ofPipeline(places, query, signal, reach);
+  const { ids, warnings } = await ofPipeline(processes, query, signal, reach);
   const searches = [...ids].flatMap(([nodeId, own]) =>
     filtersOf(own).map((filter) => ({
       ...plainSearch,
@@ -36,7 +36,7 @@ export async function replayLetters(
   );
   const force = query.text(forceField) === "true";
   const order = { searches, force, selection };
-  const job = await places.replayJobs
+  const job = await processes.replayJobs
     .start({ ...order, fromSource: false, isFollowed: false }, by)
     .catch((error) => Promise.reject(asQuestion(error)));
   await inTime(replayAnswerMs, job.ended);
@@ -44,17 +44,17 @@ export async function replayLetters(
 }
 
 export async function listReplays(
-  places: Places,
+  processes: Processes,
   query: Query,
   { signal: closing, reach }: CallContext,
 ): Promise<ReplayList> {
   const filter = { ...filterOf([]), pipelineId: query.text("pipeline") };
   const replays: ReplayView[] = [];
   const ask = async (nodeId: number, signal: AbortSignal): Promise<void> => {
-    const jobs = await places.replays(nodeId, filter, { signal, reach });
+    const jobs = await processes.replays(nodeId, filter, { signal, reach });
     replays.push(...jobs.map((job) => viewOf(job, reach)));
   };
-  const warnings = await onRouters(places.routerIds, closing, ask);
+  const warnings = await onRouters(processes.routerIds, closing, ask);
   return { replays: replays.sort((a, b) => b.startMs - a.startMs), warnings };
 }
 

@@ -18,7 +18,7 @@ import { LiveStreams } from "./live_streams.ts";
 import { Logins, type LoginsParts, requireOwnOrigin } from "./logins.ts";
 import { pageFiles } from "./page_files.ts";
 import { passingRecords } from "./passing_records.ts";
-import { type OwnRouter, Places, type PlacesParts } from "./places.ts";
+import { type OwnRouter, Processes, type ProcessesParts } from "./processes.ts";
 import { Query } from "./query.ts";
 import { type LimitGuard, requestLimit } from "./request_limit.ts";
 import {
@@ -45,7 +45,7 @@ const statuses: Partial<Record<Code, number>> = {
   [Code.ResourceExhausted]: 429,
 };
 
-export type DashboardParts = PlacesParts & Omit<LoginsParts, "clock"> & {
+export type DashboardParts = ProcessesParts & Omit<LoginsParts, "clock"> & {
   readonly guard: LimitGuard;
 };
 
@@ -69,7 +69,7 @@ export class Dashboard {
   readonly #guard: LimitGuard;
   readonly #logins: Logins;
   readonly #own: OwnRouter;
-  readonly #places: Places;
+  readonly #processes: Processes;
   readonly #state: State;
   readonly #streams: LiveStreams;
   readonly #survey: Survey;
@@ -77,18 +77,32 @@ export class Dashboard {
 
   constructor(parts: DashboardParts) {
     const clock = systemClock;
-    const places = this.#places = new Places(parts, this.#closing.signal);
+    const processes = this.#processes = new Processes(
+      parts,
+      this.#closing.signal,
+    );
     const { state } = parts.replicated;
     this.#state = state;
     this.#guard = parts.guard;
     this.#own = parts.own;
-    const survey = new Survey({ state, clock, places: () => places.refresh() });
+    const survey = new Survey({
+      state,
+      clock,
+      processes: () => processes.refresh(),
+    });
     this.#survey = survey;
-    const problems = new ProblemLists((reach) => places.problems(reach), clock);
+    const problems = new ProblemLists(
+      (reach) => processes.problems(reach),
+      clock,
+    );
     this.#logins = new Logins({ ...parts, clock });
     parts.guard.access.onNewTokens = () => this.#logins.endRevoked();
     this.#streams = new LiveStreams((search, reach) =>
-      frameOf({ ...parts, survey, places, problems }, new Query(search), reach)
+      frameOf(
+        { ...parts, survey, processes, problems },
+        new Query(search),
+        reach,
+      )
     );
     this.#running = this.#run(survey, problems);
   }
@@ -116,7 +130,7 @@ export class Dashboard {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#streams.close();
-    await this.#places.close();
+    await this.#processes.close();
     await this.#running;
   }
 
@@ -222,7 +236,7 @@ export class Dashboard {
   #failures({ query, session, reach }: Call): Promise<StageFailures> {
     requireOperator(session);
     const { traffic } = this.#survey;
-    return stageFailures(this.#state, this.#places, traffic, query, reach);
+    return stageFailures(this.#state, this.#processes, traffic, query, reach);
   }
 
   /** The context of an operator's call. Throws for any other browser. */
@@ -253,28 +267,28 @@ export class Dashboard {
   async #letters(call: Call): Promise<Response> {
     const by = this.#operator(call), { query, reach } = call;
     const search = auditedSearch(call.search);
-    const places = this.#places, { signal } = this.#closing;
+    const processes = this.#processes, { signal } = this.#closing;
     switch (call.route) {
       case "GET /api/replays":
-        return json(await listReplays(places, query, by));
+        return json(await listReplays(processes, query, by));
       case "POST /api/replay":
-        return json(await replayLetters(places, query, by, { search }));
+        return json(await replayLetters(processes, query, by, { search }));
       case "POST /api/discard": {
-        const tally = await discardLetters(places, query, signal, reach);
+        const tally = await discardLetters(processes, query, signal, reach);
         const { discarded } = tally;
         audit(by, "letters discard", { search, discarded });
         return json(tally);
       }
       case "GET /api/download": {
-        const selection = await selectLetters(places, query, signal, reach);
-        const lines = letterLines(places, selection, signal, reach);
+        const selection = await selectLetters(processes, query, signal, reach);
+        const lines = letterLines(processes, selection, signal, reach);
         const file = respond("application/jsonl", ReadableStream.from(lines));
         const disposition = 'attachment; filename="dead-letters.jsonl"';
         file.headers.set("content-disposition", disposition);
         return file;
       }
       default:
-        return json(await listLetters(places, query, signal, reach));
+        return json(await listLetters(processes, query, signal, reach));
     }
   }
 

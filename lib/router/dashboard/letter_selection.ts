@@ -15,7 +15,7 @@ import {
 } from "../../net/access/shown_sentences.ts";
 import { plainSearch } from "../letters/cluster_letter_handler.ts";
 import { lettersTimeoutMs } from "./limits.ts";
-import type { Places } from "./places.ts";
+import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { ReasonGroup } from "./types.ts";
 
@@ -28,7 +28,7 @@ export interface Selection {
 }
 
 export async function selectLetters(
-  places: Places,
+  processes: Processes,
   query: Query,
   closing: AbortSignal,
   reach: Reach | undefined,
@@ -52,13 +52,13 @@ export async function selectLetters(
   const groups = new Map<string, ReasonGroup>();
   const only = query.integer("node");
   const warnings = await onRouters(
-    only === 0 ? places.routerIds : [only],
+    only === 0 ? processes.routerIds : [only],
     closing,
     async (nodeId, signal) => {
       const own: string[] = [];
       ids.set(nodeId, own);
       for await (
-        const found of places.search(nodeId, request, { signal, reach })
+        const found of processes.search(nodeId, request, { signal, reach })
       ) {
         if (signal.aborted) return;
         for (const group of found.groups) {

@@ -5,7 +5,7 @@ import { messageOf } from "../../base/errors.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { shownBytes } from "./cluster_letters.ts";
 import { passingPerSecond } from "./limits.ts";
-import type { OwnRouter } from "./places.ts";
+import type { OwnRouter } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { PassingRecords } from "./types.ts";
 

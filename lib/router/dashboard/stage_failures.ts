@@ -19,14 +19,14 @@ import {
 } from "../../net/access/shown_sentences.ts";
 import { shownBytes, shownFields } from "./cluster_letters.ts";
 import { reasonsMax } from "./limits.ts";
-import type { Places } from "./places.ts";
+import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { Traffic } from "./traffic.ts";
 import type { ErrorRow, StageFailures, StuckRow } from "./types.ts";
 
 export async function stageFailures(
   { pipelines }: State,
-  places: Pick<Places, "stageErrors">,
+  processes: Pick<Processes, "stageErrors">,
   traffic: Traffic,
   query: Query,
   reach?: Reach,
@@ -49,7 +49,7 @@ export async function stageFailures(
     }));
   const stuck: StuckRow[] = [];
   const warnings: string[] = [];
-  const left = places.stageErrors({ pipelineId, stageId }).entries();
+  const left = processes.stageErrors({ pipelineId, stageId }).entries();
   const ask = async (): Promise<void> => {
     for (const [process, question] of left) {
       const place = shownProcess(process, reach);

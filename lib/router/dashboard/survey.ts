@@ -13,7 +13,7 @@ import {
 } from "../../records/pipeline/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
 import { pointMs, surveyAgeMsMax, surveyMs, surveyMsMax } from "./limits.ts";
-import type { Place } from "./places.ts";
+import type { Process } from "./processes.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup, Trend } from "./types.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
@@ -26,7 +26,7 @@ export interface SurveyParts {
     readonly pipelines: Pick<PipelinesView, "get" | "size" | "withRenames">;
     readonly sidecars: { readonly size: number };
   };
-  readonly places: () => readonly Place[];
+  readonly processes: () => readonly Process[];
   readonly clock: Clock;
 }
 
@@ -104,8 +104,8 @@ export class Survey {
   async #run(isWatched: boolean): Promise<void> {
     const { clock, state } = this.#parts;
     const startMs = clock.monotonicMs();
-    const places = this.#parts.places();
-    const { reports, routers, notices } = await askAll(places, isWatched);
+    const processes = this.#parts.processes();
+    const { reports, routers, notices } = await askAll(processes, isWatched);
     const seconds = Math.max(1, startMs - this.#lastMs) / 1_000;
     const lags = [...routers.values()].flatMap(({ lags }) => lags);
     this.traffic.add(reports, clock.nowMs(), seconds, lags);
@@ -119,7 +119,7 @@ export class Survey {
         stage: ids.stage(group.stage),
       };
     });
-    this.missing = places.map(({ name }) => name).filter((name) =>
+    this.missing = processes.map(({ name }) => name).filter((name) =>
       !reports.has(name)
     );
     this.hasAllLetters = !this.missing.some((it) => it.startsWith("router "));
@@ -129,7 +129,7 @@ export class Survey {
     this.#lastMs = startMs;
     const stages = reports.values().flatMap((report) => Object.values(report))
       .reduce((sum, { stages }) => sum + Object.keys(stages).length, 0);
-    this.#pauseMs = pauseMsPer.place * places.length +
+    this.#pauseMs = pauseMsPer.place * processes.length +
       pauseMsPer.pipeline * state.pipelines.size +
       pauseMsPer.reportedStage * stages;
   }
@@ -165,12 +165,12 @@ export class Survey {
   }
 }
 
-async function askAll(places: readonly Place[], isWatched: boolean) {
+async function askAll(processes: readonly Process[], isWatched: boolean) {
   const request = isWatched ? { lagWaitMs: 0 } : {};
   const reports = new Map<string, Report>();
   const routers = new Map<string, RouterActivity>();
   const notices: Notice[] = [];
-  const left = places.values();
+  const left = processes.values();
   const ask = async (): Promise<void> => {
     for (const { name, activity } of left) {
       try {
@@ -187,7 +187,7 @@ async function askAll(places: readonly Place[], isWatched: boolean) {
       }
     }
   };
-  await Promise.all(places.slice(0, sidecarsAskedAtOnce).map(ask));
+  await Promise.all(processes.slice(0, sidecarsAskedAtOnce).map(ask));
   return { reports, routers, notices };
 }
 

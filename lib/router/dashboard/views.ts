@@ -27,7 +27,7 @@ import { FailingServices } from "./failing_services.ts";
 import type { ProblemLists } from "./latest_problems.ts";
 import { longWaitMs, reasonsMax, rowsMax, surveyMs } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
-import { type Heartbeats, type Places, routerName } from "./places.ts";
+import { type Heartbeats, type Processes, routerName } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { ViewName } from "./route_names.ts";
 import {
@@ -60,7 +60,7 @@ import { viewWithoutWords } from "./view_words.ts";
 
 export interface ViewParts extends RouterPlace {
   readonly survey: Survey;
-  readonly places: Places;
+  readonly processes: Processes;
   readonly problems: ProblemLists;
 }
 
@@ -136,7 +136,7 @@ async function viewOf(
   query: Query,
   shown: Shown,
 ): Promise<View> {
-  const { replicated: { state }, places } = parts;
+  const { replicated: { state }, processes } = parts;
   const { reach, survey, open } = shown;
   const view = query.text("view") as ViewName;
   switch (view) {
@@ -147,7 +147,7 @@ async function viewOf(
     case "letters":
       return lettersView(survey, query);
     case "services":
-      return servicesView(parts, shown, await places.heartbeats(), query);
+      return servicesView(parts, shown, await processes.heartbeats(), query);
     case "nodes":
       return nodesView(parts);
     case "source":
@@ -343,13 +343,13 @@ function healthText(
 }
 
 function nodesView(
-  { replicated: { metadata, state }, survey, places }: ViewParts,
+  { replicated: { metadata, state }, survey, processes }: ViewParts,
 ): NodesView {
   const { lead, learners } = metadata.status();
   const latest = Math.max(
     ...survey.routers.values().map(({ appliedIndex }) => Number(appliedIndex)),
   );
-  const nodes = places.routerIds.map((id): NodeRow => {
+  const nodes = processes.routerIds.map((id): NodeRow => {
     const router = survey.routers.get(routerName(id));
     const node = state.nodes.list().find(({ nodeId }) => nodeId === id);
     return {

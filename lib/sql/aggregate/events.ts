@@ -11,7 +11,7 @@ import { groupCharsMax, totalDigitsMax } from "../limits.ts";
 import { decimalOf, shortDecimal } from "./decimal.ts";
 import type { Definition } from "./definition.ts";
 import type { Value, WindowOptions } from "./options.ts";
-import { PageFinder, type Place } from "./pages.ts";
+import { type PageEntry, PageFinder } from "./pages.ts";
 import { RecordTexts } from "./record_texts.ts";
 import { timeReader, timeRule, utcTime } from "./times.ts";
 import type { Input } from "./totals.ts";
@@ -20,7 +20,7 @@ import { type Window, windowFinder } from "./windows.ts";
 export interface Event {
   /** The record's place in its batch. */
   readonly i: number;
-  readonly place: Place;
+  readonly place: PageEntry;
   /** The events of one row share this object. */
   readonly group: Group;
   readonly inputs: readonly Input[];
@@ -97,7 +97,7 @@ export class EventReader {
     }
   }
 
-  #place(i: number): Place {
+  #place(i: number): PageEntry {
     const { id } = this.#definition;
     if (!id) {
       this.#key.length = 0;

@@ -13,7 +13,7 @@ import { hash } from "node:crypto";
 import { sameRange } from "../../base/same_bytes.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 
-export interface Place {
+export interface PageEntry {
   /** The primary key of the page: 132 bits of the digest of its name. */
   readonly page: string;
   /** It has no comma, and can be empty. */
@@ -42,7 +42,7 @@ export class PageFinder {
   }
 
   /** For the text of the option `id`. */
-  ofId(text: string): Place {
+  ofId(text: string): PageEntry {
     const id = this.#id;
     id.length = 0;
     const { bytes, length } = id.text(text);
@@ -50,7 +50,7 @@ export class PageFinder {
   }
 
   /** For an idempotency key. */
-  ofKey(key: ByteWriter): Place {
+  ofKey(key: ByteWriter): PageEntry {
     const { bytes, length } = key, isSplit = hasSplitTail(key);
     const end = isSplit ? length - splitTailBytes : length;
     if (hasMadeChecksum(bytes, end)) {
@@ -91,7 +91,7 @@ export class PageFinder {
     return digitsStart(bytes, mark, isOfFile ? 4 : 2);
   }
 
-  #place(form: string, id: ByteWriter, start: number, end: number): Place {
+  #place(form: string, id: ByteWriter, start: number, end: number): PageEntry {
     const page = this.#page(form, id, start, end);
     // One call makes one string, where `+=` would make one for each digit.
     const codes = new Array<number>(end - start);

@@ -20,7 +20,7 @@ import type { CopiedTable } from "./copied_table.ts";
 import { type KeyedTable, planKeys } from "./foreign_keys.ts";
 import { freeName } from "./names.ts";
 import { type LossKind, lostNames } from "./plan.ts";
-import { columnsOf, type Place, type Rule, rulesOf } from "./rules.ts";
+import { columnsOf, type Rule, rulesOf, type TargetNames } from "./rules.ts";
 
 /** A connection that changes tables. Its statements may take any time. */
 export interface Builder extends AsyncDisposable {
@@ -39,7 +39,7 @@ export interface Builder extends AsyncDisposable {
   raiseCounters?(tables: readonly Target[]): Promise<string | undefined>;
 }
 
-export interface Target extends Place {
+export interface Target extends TargetNames {
   readonly source: CopiedTable;
   /** The name of the table without its schema and its quotes. */
   readonly bareName: string;

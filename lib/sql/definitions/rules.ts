@@ -28,11 +28,11 @@ export interface PlannedPart extends IndexPart {
 
 export interface KeyRule extends Omit<ForeignKey, "parent"> {
   readonly kind: "foreign key";
-  readonly parent: Place;
+  readonly parent: TargetNames;
 }
 
 /** Both names are as the option `table` has them. */
-export interface Place {
+export interface TargetNames {
   readonly table: string;
   /** The table that has the new rows now, which can be a draft. */
   readonly current: string;

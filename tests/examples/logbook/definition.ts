@@ -13,7 +13,7 @@ import {
   text,
   type ValueOf,
 } from "../../../lib/connector/option.ts";
-import { loopBy, serverOf } from "../../../lib/connector/place.ts";
+import { loopBy, serverOf } from "../../../lib/connector/data_location.ts";
 
 // To ship a connector, state its command level: `since(LEVEL, group(…))`.
 const options = group({

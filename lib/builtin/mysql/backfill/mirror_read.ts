@@ -7,7 +7,7 @@ import { aheadWarning, Delivered } from "../../../mirror/backfill/delivered.ts";
 import { MirrorRead } from "../../../mirror/backfill/mirror_read.ts";
 import { mirrorGap } from "../../../mirror/backfill/operator.ts";
 import { afterGap, hasCopy } from "../../../mirror/backfill/progress.ts";
-import type { Place } from "../../../mirror/backfill/records.ts";
+import type { StreamPosition } from "../../../mirror/backfill/records.ts";
 import type {
   ReadEvent,
   ReadStart,
@@ -96,7 +96,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     return this.#passGaps(this.#stream.step());
   }
 
-  protected placeAt(position: string): Place {
+  protected placeAt(position: string): StreamPosition {
     const seconds = BigInt(Math.floor(systemClock.nowMs() / 1_000));
     return { position, metadata: {}, eventTime: { seconds, nanos: 0 } };
   }
@@ -118,7 +118,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
 
   protected async enter(
     { reads, hasNewCatalog }: Arrival<MySqlForms>,
-  ): Promise<() => Place> {
+  ): Promise<() => StreamPosition> {
     const { state, toAnnounce } = this.copier, stream = this.#stream;
     const isPlain = !hasNewCatalog && toAnnounce.size === 0 &&
       reads.length > 0 && reads.every((it) => "of" in it && !it.isLast);
@@ -138,7 +138,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
   protected announce(
     tables: readonly DescribedTable[],
     state: CopyState,
-    place: Place,
+    place: StreamPosition,
   ): Promise<void> {
     for (const table of tables) {
       const last = this.#announced.get(table.id),

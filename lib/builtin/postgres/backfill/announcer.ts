@@ -1,7 +1,10 @@
 /** Adds the notice of a table before the first record that needs it. */
 import type { SourceType, TableNotice } from "../../../data/table_change.ts";
 import { hasCopy } from "../../../mirror/backfill/progress.ts";
-import type { CopyRecords, Place } from "../../../mirror/backfill/records.ts";
+import type {
+  CopyRecords,
+  StreamPosition,
+} from "../../../mirror/backfill/records.ts";
 import { postgresListedPartitionsMax } from "../limits.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import { type CopyState, rulesOf } from "./copy_state.ts";
@@ -40,7 +43,7 @@ export class Announcer {
   announce(
     table: DescribedTable,
     state: CopyState,
-    place: Place,
+    place: StreamPosition,
     atMarker?: KnownTable,
   ): boolean {
     const catalog = this.#catalog, { id } = table, last = this.#last.get(id);

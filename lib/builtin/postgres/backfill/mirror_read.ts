@@ -10,7 +10,7 @@ import {
   MirrorRead,
 } from "../../../mirror/backfill/mirror_read.ts";
 import { copyAll } from "../../../mirror/backfill/progress.ts";
-import type { Place } from "../../../mirror/backfill/records.ts";
+import type { StreamPosition } from "../../../mirror/backfill/records.ts";
 import { CopyReporter } from "../../../mirror/backfill/reporter.ts";
 import type {
   ReadEvent,
@@ -174,7 +174,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
 
   protected enter(
     { settled, before }: Arrival<PostgresForms>,
-  ): Promise<() => Place> {
+  ): Promise<() => StreamPosition> {
     const { observer } = this;
     if (before.tables !== this.copier.state.tables) {
       const tables = [...settled.values()];
@@ -188,7 +188,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
   protected async announce(
     tables: readonly DescribedTable[],
     state: CopyState,
-    place: Place,
+    place: StreamPosition,
     settled?: Catalog["tables"],
   ): Promise<void> {
     const catalog = this.#catalog;
@@ -260,7 +260,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     }
   }
 
-  protected placeAt(position: string): Place {
+  protected placeAt(position: string): StreamPosition {
     const { lsn, eventTime } = this.#stream.changes.commit();
     return { position, metadata: { "postgres.lsn": lsn }, eventTime };
   }

@@ -21,7 +21,7 @@ import {
 } from "./conversions.ts";
 import { isOfCutover } from "./cutover_rules.ts";
 import { fittedType } from "./fitting.ts";
-import type { Place } from "./place.ts";
+import type { Destination } from "./destination.ts";
 import { isSkipped } from "./skipped_times.ts";
 import { literal, shortName } from "./sql_names.ts";
 import type { TablePair } from "./table_statements.ts";
@@ -44,7 +44,7 @@ export class Misfit extends ConveyorError {
 /** `fields` are the columns that a function fills. */
 export function convertingReader(
   target: PostgresTarget,
-  { table, next, claim }: Place,
+  { table, next, claim }: Destination,
   changes: ChangeCursor,
   fields: readonly SourceColumn[],
 ): Pick<TablePair, "reader" | "conversions"> {
@@ -104,11 +104,11 @@ async function giveBack(
   { name, type: found }: TargetColumn,
   type: string,
 ): Promise<void> {
-  const place = await target.placeOf(changes.table);
-  const isWidened = !place.next && columnHolds(type, found) &&
+  const destination = await target.placeOf(changes.table);
+  const isWidened = !destination.next && columnHolds(type, found) &&
     await target.session.takeTime(
       `migrating table ${tableLabel(changes.table)}`,
-      target.alter(place, "", (it) => widenColumn(it, name, type)),
+      target.alter(destination, "", (it) => widenColumn(it, name, type)),
     );
   if (isWidened) return target.forgetTables();
   const reason = `column ${identifier(name)} needs the type ${type} again`;

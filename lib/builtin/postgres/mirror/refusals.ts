@@ -10,7 +10,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import { reasonOf } from "./advice.ts";
 import { type Alteration, shownWords } from "./alteration.ts";
 import { queriesOf } from "./ledger.ts";
-import type { Place } from "./place.ts";
+import type { Destination } from "./destination.ts";
 import { relax } from "./rules.ts";
 import { isOfGuard } from "./table_guard.ts";
 import type { Statement } from "./table_statements.ts";
@@ -21,7 +21,10 @@ import { usableTable } from "./usable_names.ts";
 export interface Refusal {
   readonly wait: TableWait;
   /** True if a new copy would be refused too. */
-  holds(target: PostgresTarget, place: Place): boolean | Promise<boolean>;
+  holds(
+    target: PostgresTarget,
+    destination: Destination,
+  ): boolean | Promise<boolean>;
 }
 
 /** By the id of the table's claim. It outlives the connections of a mirror. */
@@ -43,10 +46,13 @@ export async function makeWay(
   const source = usableTable(changes.table, target.options);
   const { isCopied } = changes, { session } = target;
   if (target.stopsAtMisfit) throw changes.refusal(reasonOf(refusal));
-  const place = await target.placeOf(source);
+  const destination = await target.placeOf(source);
   // A copy that fails again has another cause.
-  const isRepeat = isCopied && place.next !== undefined;
-  if (!isRepeat && mayPrecedeNotice(refusal, place.next ?? place.table)) {
+  const isRepeat = isCopied && destination.next !== undefined;
+  if (
+    !isRepeat &&
+    mayPrecedeNotice(refusal, destination.next ?? destination.table)
+  ) {
     const reason = `refuses a row (SQLSTATE ${refusal.code})`;
     return await target.skipUntilCopy(changes, reason);
   }
@@ -59,14 +65,14 @@ export async function makeWay(
   };
   const waitFor = (reason: string, error: Error): TableWait => {
     const wait = changes.wait(reason, session.stage.pipelineId);
-    target.refusals.set(place.claim!.id, {
+    target.refusals.set(destination.claim!.id, {
       wait,
       holds: refusedWork(error, work),
     });
     return wait;
   };
   const relaxing = target.alter(
-    place,
+    destination,
     "",
     (alteration) => relax(alteration, refusal, source.key),
     (reason, error) => waitFor(`${shownWords(refusal)}. ${reason}`, error),
@@ -89,12 +95,14 @@ function mayPrecedeNotice(
 /** The refusal holds as long as the server answers the work with the same words. */
 export function refusedWork(
   { message }: Error,
-  work: (alteration: Alteration, place: Place) => Promise<unknown>,
+  work: (alteration: Alteration, destination: Destination) => Promise<unknown>,
 ): Refusal["holds"] {
-  return async (target, place) => {
+  return async (target, destination) => {
     const attempt = (alteration: Alteration) =>
-      alteration.attempt(() => work(alteration, place), "undo");
-    const answer = await target.atNotice(target.alter(place, "", attempt));
+      alteration.attempt(() => work(alteration, destination), "undo");
+    const answer = await target.atNotice(
+      target.alter(destination, "", attempt),
+    );
     return answer?.message === message;
   };
 }
@@ -103,7 +111,7 @@ export function refusedWork(
 export function unknownField(
   target: PostgresTarget,
   changes: ChangeCursor,
-  { table, claim, source, state }: Place,
+  { table, claim, source, state }: Destination,
   field: string,
 ): Error {
   const name = JSON.stringify(field);

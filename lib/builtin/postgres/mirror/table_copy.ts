@@ -22,7 +22,7 @@ import { addCascade } from "./cascades.ts";
 import { convertingReader } from "./converted_rows.ts";
 import { type Claim, claimUpdate, oldKeysOf, twinsUpdate } from "./ledger.ts";
 import { saveOldRows } from "./old_rows.ts";
-import { isClaimedBy, type Place } from "./place.ts";
+import { type Destination, isClaimedBy } from "./destination.ts";
 import { beginRebuild, finishRebuild } from "./rebuild.ts";
 import { isOfRow, refusedWork, unknownField } from "./refusals.ts";
 import { unprovenChecks } from "./rules.ts";
@@ -48,13 +48,13 @@ import { usableTable } from "./usable_names.ts";
 
 export class PostgresCopy implements TableCopy {
   readonly #target: PostgresTarget;
-  readonly #place: Place;
+  readonly #destination: Destination;
   /** Undefined once a notice has changed the table or its claim. */
   #epoch: number | undefined;
 
-  constructor(target: PostgresTarget, place: Place) {
+  constructor(target: PostgresTarget, destination: Destination) {
     this.#target = target;
-    this.#place = place;
+    this.#destination = destination;
     this.#epoch = target.epoch;
   }
 
@@ -63,19 +63,19 @@ export class PostgresCopy implements TableCopy {
   }
 
   get isOwn(): boolean {
-    const place = this.#place;
-    return Boolean(place.table) &&
-      isClaimedBy(place, this.#target.session.name);
+    const destination = this.#destination;
+    return Boolean(destination.table) &&
+      isClaimedBy(destination, this.#target.session.name);
   }
 
   get claimedBy(): string | undefined {
-    return this.#place.claim?.mirror;
+    return this.#destination.claim?.mirror;
   }
 
   get otherOwner(): string | undefined {
-    const place = this.#place, { claim, source } = place;
+    const destination = this.#destination, { claim, source } = destination;
     const own = this.#target.session.name;
-    if (!claim || isClaimedBy(place, own)) return undefined;
+    if (!claim || isClaimedBy(destination, own)) return undefined;
     return `Cannot mirror table ${tableLabel(source)} to ${claim.target}: ` +
       `${claimWords(own, claim.mirror, claim.source)} there. ` +
       'Change the option "table". If that copy has ended, run at the target: ' +
@@ -83,9 +83,11 @@ export class PostgresCopy implements TableCopy {
   }
 
   async foreignRows(): Promise<string | undefined> {
-    const { table, claim } = this.#place;
+    const { table, claim } = this.#destination;
     const target = this.#target;
-    if (claim || !table || target.known.isEmpty(this.#place)) return undefined;
+    if (claim || !table || target.known.isEmpty(this.#destination)) {
+      return undefined;
+    }
     if (!await target.atNotice(hasRows(target.sql, table))) return undefined;
     return `Table ${table.sqlName} of the target has rows that this mirror did not write, and a copy would remove them. ` +
       'Empty the table, change the option "table", or set replace_rows: true';
@@ -93,8 +95,9 @@ export class PostgresCopy implements TableCopy {
 
   /** A new copy makes up for lost changes. */
   loss({ table, notice }: ChangeCursor): string | undefined {
-    const { claim, name, state, next } = this.#place, sqlName = sqlNameOf(name);
-    const isIntact = this.#place.table && claim &&
+    const { claim, name, state, next } = this.#destination,
+      sqlName = sqlNameOf(name);
+    const isIntact = this.#destination.table && claim &&
       (state.rebuild !== "running" || next || notice?.kind === "copy") &&
       (notice?.kind === "copy" || !claim.lost_changes) &&
       (notice?.kind !== "table" || claim.origin === table.origin);
@@ -105,7 +108,7 @@ export class PostgresCopy implements TableCopy {
   }
 
   async check(): Promise<readonly string[]> {
-    const { table, source } = this.#place;
+    const { table, source } = this.#destination;
     await this.#target.requireNoTriggers(table);
     const broken = this.#target.brokenChecks(source);
     if (!table || broken.length === 0) return [];
@@ -122,26 +125,33 @@ export class PostgresCopy implements TableCopy {
     changes: ChangeCursor,
     notice: TableNotice,
   ): Promise<void | "copy"> {
-    const target = this.#target, place = this.#place, id = place.claim?.id ?? 0;
+    const target = this.#target,
+      destination = this.#destination,
+      id = destination.claim?.id ?? 0;
     const waits = target.session.waits.get(idOf(changes.table)) !== undefined;
     const refusal = waits && target.refusals.get(id);
     this.#epoch = undefined;
     // The wait may end here, so the cursor must not go back to the changes that were skipped.
     if (waits) await target.transactions!.commit();
-    if (refusal && notice.hasCopy && await refusal.holds(target, place)) {
+    if (refusal && notice.hasCopy && await refusal.holds(target, destination)) {
       throw refusal.wait;
     }
     target.refusals.delete(id);
-    return await target.atNotice(fitTable(target, place, changes, notice));
+    return await target.atNotice(
+      fitTable(target, destination, changes, notice),
+    );
   }
 
   async beginCopy(changes: ChangeCursor): Promise<void> {
     const source = usableTable(changes.table, this.#target.options),
       { position } = changes;
-    const place = this.#place, table = place.table!, claim = place.claim!;
+    const destination = this.#destination,
+      table = destination.table!,
+      claim = destination.claim!;
     const isRepeat = claim.origin === source.origin && position <= claim.since!;
     if (
-      isRepeat && (place.state.rebuild !== "due" || position < claim.since!)
+      isRepeat &&
+      (destination.state.rebuild !== "due" || position < claim.since!)
     ) {
       return;
     }
@@ -163,14 +173,14 @@ export class PostgresCopy implements TableCopy {
         ]
         : [],
       claimUpdate(claim, changeOf(hasOld)),
-      ...place.hasTwin ? [twinsUpdate(claim)] : [],
+      ...destination.hasTwin ? [twinsUpdate(claim)] : [],
     ];
     const hasKey = keyIndexOf(table, source.key) !== undefined;
     if (
-      hasKey && !place.state.rebuild && this.#isSmall &&
+      hasKey && !destination.state.rebuild && this.#isSmall &&
       transactions!.takesNotices
     ) {
-      const hasOld = !known.isEmpty(place);
+      const hasOld = !known.isEmpty(destination);
       return await this.#share(textsOf(hasOld), changeOf(hasOld));
     }
     await this.#change(position, async (alteration) => {
@@ -189,8 +199,10 @@ export class PostgresCopy implements TableCopy {
   ): Promise<void> {
     const source = usableTable(changes.table, this.#target.options),
       { position } = changes;
-    const place = this.#place, table = place.table!, claim = place.claim!;
-    const { rebuild } = place.state, isOfThisCopy = since === claim.since;
+    const destination = this.#destination,
+      table = destination.table!,
+      claim = destination.claim!;
+    const { rebuild } = destination.state, isOfThisCopy = since === claim.since;
     if (claim.origin !== source.origin) return;
     if (rebuild === "due" || rebuild && !isOfThisCopy) return;
     // The rows of other tables must not follow a delete.
@@ -214,9 +226,10 @@ export class PostgresCopy implements TableCopy {
       : [`drop table ${oldKeys}`, claimUpdate(claim, { old_key: null })];
     const isPlain = !removal ||
       this.#isSmall && !known && kept.length === 0 &&
-        place.state.triggers.length === 0;
+        destination.state.triggers.length === 0;
     if (
-      isPlain && !place.hasSetAside && this.#target.transactions!.takesNotices
+      isPlain && !destination.hasSetAside &&
+      this.#target.transactions!.takesNotices
     ) {
       return await this.#share([...removal ? [removal] : [], ...ending], {
         old_key: null,
@@ -231,10 +244,10 @@ export class PostgresCopy implements TableCopy {
   }
 
   async open(changes: ChangeCursor): Promise<TableWriter> {
-    const target = this.#target, place = this.#place;
+    const target = this.#target, destination = this.#destination;
     const source = usableTable(changes.table, this.#target.options);
-    const { state } = place, claim = place.claim!;
-    const table = place.next ?? place.table!;
+    const { state } = destination, claim = destination.claim!;
+    const table = destination.next ?? destination.table!;
     const keyIndex = keyIndexOf(table, source.key);
     if (state.rebuild === "due") return skippingWriter(changes);
     const names = new Set(table.columns.map(({ name }) => name));
@@ -244,7 +257,7 @@ export class PostgresCopy implements TableCopy {
       return skippingWriter(changes);
     }
     await target.requireNoTriggers(table);
-    target.known.noteWrite(place);
+    target.known.noteWrite(destination);
     const transactions = target.transactions!;
     const fields = table.columns.filter(({ name }) =>
       state.fields.includes(name) && !source.columns.some(([it]) => it === name)
@@ -252,7 +265,7 @@ export class PostgresCopy implements TableCopy {
     const newReader = () =>
       convertingReader(
         target,
-        place,
+        destination,
         changes,
         fields.map((it): SourceColumn => [it.name, it.plainType]),
       );
@@ -283,7 +296,7 @@ export class PostgresCopy implements TableCopy {
         await transactions.commit();
         const column = await this.#addField(changes, field);
         fields.push(column);
-        if (place.next) {
+        if (destination.next) {
           const { columns } = writer.target;
           writer.target = { ...table, columns: [...columns, column] };
         }
@@ -295,9 +308,9 @@ export class PostgresCopy implements TableCopy {
 
   /** The source does not know the type of a function's field, so the target needs its column. */
   async #addField(changes: ChangeCursor, field: string): Promise<TargetColumn> {
-    const place = this.#place, { next } = place;
-    const column = columnOf(place.table!, field);
-    if (!column) throw unknownField(this.#target, changes, place, field);
+    const destination = this.#destination, { next } = destination;
+    const column = columnOf(destination.table!, field);
+    if (!column) throw unknownField(this.#target, changes, destination, field);
     await this.#change("", async (alteration) => {
       const fields = including(alteration.state.fields, field);
       alteration.state = { ...alteration.state, fields };
@@ -316,7 +329,7 @@ export class PostgresCopy implements TableCopy {
     changes: ChangeCursor,
     finish: (alteration: Alteration) => Promise<void>,
   ): Promise<void> {
-    const target = this.#target, { claim, source } = this.#place;
+    const target = this.#target, { claim, source } = this.#destination;
     await this.#change(changes.position, finish, (reason, error) => {
       if (!isOfRow(error)) return tableStop(source, reason);
       const wait = changes.wait(reason, target.session.stage.pipelineId);
@@ -333,14 +346,15 @@ export class PostgresCopy implements TableCopy {
   }
 
   get #isSmall(): boolean {
-    return this.#place.bytes <= postgresSmallTableBytes;
+    return this.#destination.bytes <= postgresSmallTableBytes;
   }
 
   /** Adds the work of a notice to the open transaction. `change` is what it does to the claim. */
   #share(texts: readonly string[], change: Partial<Claim>): Promise<void> {
-    const { known, transactions } = this.#target, place = this.#place;
+    const { known, transactions } = this.#target,
+      destination = this.#destination;
     this.#epoch = undefined;
-    known.set({ ...place, claim: { ...place.claim!, ...change } });
+    known.set({ ...destination, claim: { ...destination.claim!, ...change } });
     return transactions!.addNotice(texts);
   }
 
@@ -348,11 +362,13 @@ export class PostgresCopy implements TableCopy {
   #change(
     position: string,
     work: (alteration: Alteration) => Promise<void>,
-    stop: Stop = (reason) => tableStop(this.#place.source, reason),
+    stop: Stop = (reason) => tableStop(this.#destination.source, reason),
   ): Promise<void> {
     const target = this.#target;
     this.#epoch = undefined;
-    return target.atNotice(target.alter(this.#place, position, work, stop));
+    return target.atNotice(
+      target.alter(this.#destination, position, work, stop),
+    );
   }
 }
 

@@ -15,7 +15,7 @@ import { resetCollation, widenColumn } from "./columns.ts";
 import { createdColumns, fittingText, folded } from "./fitting.ts";
 import { claimUpdate } from "./ledger.ts";
 import { fitPartitions, hasPartitions } from "./partitions.ts";
-import { type Place, schemaCreation } from "./place.ts";
+import { type Destination, schemaCreation } from "./destination.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import { followRules } from "./rules.ts";
 import { isShortened, literal, sqlNameOf } from "./sql_names.ts";
@@ -38,53 +38,71 @@ import { usableName, usableTable } from "./usable_names.ts";
 
 export async function fitTable(
   target: PostgresTarget,
-  place: Place,
+  destination: Destination,
   changes: ChangeCursor,
   notice: TableNotice,
 ): Promise<void | "copy"> {
   const source = usableTable(changes.table, target.options),
     transactions = target.transactions!;
-  logNames(target, place, changes.table);
+  logNames(target, destination, changes.table);
   // The target has seen later changes, so it may rightly differ.
   const isOld = transactions.hasPassed();
-  const mayShare = transactions.takesNotices && !place.state.rebuild &&
+  const mayShare = transactions.takesNotices && !destination.state.rebuild &&
     !target.session.waits.get(idOf(source));
   const goal = isOld ? "add" : "hold";
-  if (await provideTypes(target, place, notice.types, goal, mayShare)) {
-    place = await target.placeOf(source);
+  if (await provideTypes(target, destination, notice.types, goal, mayShare)) {
+    destination = await target.placeOf(source);
   }
   const columns = createdColumns(source.columns, notice, target.options);
   const made = { ...source, columns };
   let lacksValues = false;
-  const state = await stateWithoutAlter(target, place, source, notice, isOld);
-  const isSettled = place.table && place.claim && !place.claim.lost_changes &&
-    JSON.stringify(state) === JSON.stringify(place.state);
+  const state = await stateWithoutAlter(
+    target,
+    destination,
+    source,
+    notice,
+    isOld,
+  );
+  const isSettled = destination.table && destination.claim &&
+    !destination.claim.lost_changes &&
+    JSON.stringify(state) === JSON.stringify(destination.state);
   if (!isSettled && state && mayShare) {
-    target.known.forget(place);
-    await transactions.addNotice(taking(target, place, made, notice, state));
+    target.known.forget(destination);
+    await transactions.addNotice(
+      taking(target, destination, made, notice, state),
+    );
   } else if (!isSettled) {
     // A new partition can move rows.
-    if (place.table?.isPartitioned) await target.requireNoTriggers(place.table);
-    lacksValues = await target.alter(place, "", async (alteration) => {
+    if (destination.table?.isPartitioned) {
+      await target.requireNoTriggers(destination.table);
+    }
+    lacksValues = await target.alter(destination, "", async (alteration) => {
       const { sql, claim } = alteration;
       await sql`update conveyor.mirror_tables set lost_changes = false where id = ${claim.id}`;
-      if (!place.table) {
-        await create(alteration, place, made, notice);
+      if (!destination.table) {
+        await create(alteration, destination, made, notice);
         alteration.state = withTypes(alteration.state, source, undefined);
       }
-      return await alter(target, alteration, place, source, notice, isOld);
+      return await alter(
+        target,
+        alteration,
+        destination,
+        source,
+        notice,
+        isOld,
+      );
     });
   }
-  if (notice.triggers && place.table && !place.state.isInherited) {
-    await requireOwner(target, source, place.table, notice.triggers);
+  if (notice.triggers && destination.table && !destination.state.isInherited) {
+    await requireOwner(target, source, destination.table, notice.triggers);
   }
-  if (lacksValues || place.state.rebuild === "due") return "copy";
+  if (lacksValues || destination.state.rebuild === "due") return "copy";
 }
 
 /** Logs the names that differ from the source's. Throws if two columns would share a name. */
 function logNames(
   { session: { stage: { log } }, options }: PostgresTarget,
-  { name, table, state }: Place,
+  { name, table, state }: Destination,
   source: SourceTable,
 ): void {
   const label = tableLabel(source), target = sqlNameOf(name);
@@ -139,7 +157,7 @@ async function requireOwner(
 /** The state after the notice. Undefined unless the table fits the notice, or need only be created. */
 async function stateWithoutAlter(
   target: PostgresTarget,
-  { table, next, state, isPartition }: Place,
+  { table, next, state, isPartition }: Destination,
   source: SourceTable,
   notice: TableNotice,
   isOld: boolean,
@@ -175,15 +193,15 @@ async function stateWithoutAlter(
   return fits ? after : undefined;
 }
 
-/** The statements that claim a place, and create its table if it is missing. They fail if another mirror was faster. */
+/** The statements that claim a destination, and create its table if it is missing. They fail if another mirror was faster. */
 function taking(
   { session, options }: PostgresTarget,
-  place: Place,
+  destination: Destination,
   source: SourceTable,
   { serials = [] }: TableNotice,
   state: TableState,
 ): string[] {
-  const { name, table, claim } = place, sqlName = sqlNameOf(name);
+  const { name, table, claim } = destination, sqlName = sqlNameOf(name);
   const claiming = claim
     ? claimUpdate(claim, { lost_changes: false })
     : `insert into conveyor.mirror_tables (target, source, mirror)
@@ -194,14 +212,14 @@ function taking(
       literal(JSON.stringify({ ...state, fitting: fittingText(options) }))
     } from claim
       on conflict (id) do update set state = excluded.state`,
-    ...schemaCreation(place),
+    ...schemaCreation(destination),
     ...table ? [] : [tableCreation(sqlName, source, serials)],
   ];
 }
 
 async function create(
   alteration: Alteration,
-  { name, isPartition }: Place,
+  { name, isPartition }: Destination,
   source: SourceTable,
   { serials = [] }: TableNotice,
 ): Promise<void> {
@@ -218,7 +236,7 @@ async function create(
 async function alter(
   target: PostgresTarget,
   alteration: Alteration,
-  { next }: Place,
+  { next }: Destination,
   source: SourceTable,
   notice: TableNotice,
   isOld: boolean,

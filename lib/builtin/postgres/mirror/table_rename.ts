@@ -2,7 +2,7 @@
 import type { MigrationStep } from "../../../mirror/migrations/steps.ts";
 import { TableWait } from "../../../mirror/stops.ts";
 import type { Alteration } from "./alteration.ts";
-import { isClaimedBy, type Place } from "./place.ts";
+import { type Destination, isClaimedBy } from "./destination.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import { PostgresCopy } from "./table_copy.ts";
 import type { PostgresTarget } from "./target.ts";
@@ -17,7 +17,7 @@ export async function renameTable(
   const to = await target.placeOf(step.to);
   // The option "table" may give both the same name, and an operator may have renamed the table.
   const mustMove = sqlNameOf(from.name) !== sqlNameOf(to.name);
-  // With "lower_case", the place can have the copy of a table that the source still has.
+  // With "lower_case", the destination can have the copy of a table that the source still has.
   const isOurs = mustMove && to.claim?.mirror === mirror &&
     (!target.options.lower_case || isClaimedBy(to, mirror));
   if (mustMove && !isOurs) {
@@ -45,8 +45,8 @@ export async function renameTable(
 
 async function move(
   alteration: Alteration,
-  { table, claim, name }: Place,
-  to: Place,
+  { table, claim, name }: Destination,
+  to: Destination,
 ): Promise<void> {
   if (table) await alteration.renameTable(name, to.name);
   await alteration.sql`

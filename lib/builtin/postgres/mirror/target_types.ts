@@ -3,7 +3,7 @@ import type { SourceType } from "../../../data/table_change.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { type Queries, textParameter } from "../database.ts";
 import type { Alteration } from "./alteration.ts";
-import { type Place, schemaCreation } from "./place.ts";
+import { type Destination, schemaCreation } from "./destination.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import type { PostgresTarget } from "./target.ts";
 import { readCatalog } from "./target_table.ts";
@@ -20,7 +20,7 @@ import {
  */
 export async function provideTypes(
   target: PostgresTarget,
-  place: Place,
+  destination: Destination,
   types: readonly SourceType[],
   goal: TypeGoal,
   mayShare = false,
@@ -28,13 +28,16 @@ export async function provideTypes(
   const missing = await target.known.missingTypes(types, goal);
   if (missing?.length === 0) return false;
   const isPlain = ({ kind, schema }: SourceType): boolean =>
-    kind !== "extension" && schema === place.name.schema;
+    kind !== "extension" && schema === destination.name.schema;
   if (mayShare && missing?.every(isPlain)) {
-    const texts = [...schemaCreation(place), ...missing.map(typeCreation)];
+    const texts = [
+      ...schemaCreation(destination),
+      ...missing.map(typeCreation),
+    ];
     await target.transactions!.addNotice(texts);
     return false;
   }
-  await target.alter(place, "", (it) => fitTypes(it, types, goal));
+  await target.alter(destination, "", (it) => fitTypes(it, types, goal));
   target.forgetTables();
   return true;
 }

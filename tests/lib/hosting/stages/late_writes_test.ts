@@ -156,7 +156,7 @@ Deno.test("a place has a cursor only if the source can go back to it", async () 
     await using cluster = await stored(planFrom({ in: source, out: topic }));
     await replicatedCursors(cluster.replicated)
       .save("p/in", 0, { cursor, epoch, reserved: 1n });
-    assertEquals(cluster.lateWrites.placeOf(share), {
+    assertEquals(cluster.lateWrites.positionOf(share), {
       cursor: isUsable ? cursor : undefined,
       epoch: 0,
     }, source);

@@ -28,7 +28,7 @@ import {
 import type {
   CopiedRows,
   CopiedTable,
-  Place,
+  StreamPosition,
 } from "../../../../lib/mirror/backfill/records.ts";
 
 /** An entry of the log. A change without a value is a delete. */
@@ -201,7 +201,7 @@ export class ModelRead extends MirrorRead<ModelForms> {
     yield { kind: "records", batch, cursorAfter: () => cursor };
   }
 
-  protected placeAt(position: string): Place {
+  protected placeAt(position: string): StreamPosition {
     return { position, metadata: {}, eventTime: { seconds: 1n, nanos: 0 } };
   }
 
@@ -215,7 +215,7 @@ export class ModelRead extends MirrorRead<ModelForms> {
   protected announce = () => Promise.resolve();
   protected forget = () => {};
 
-  #place(nth = 0): Place {
+  #place(nth = 0): StreamPosition {
     return this.placeAt(positionText(BigInt(this.copier.passed), nth));
   }
 }

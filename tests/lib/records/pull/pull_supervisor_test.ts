@@ -49,7 +49,7 @@ async function pulling(
     flow: {},
     channels,
     lateWrites: {
-      placeOf: () => ({ epoch: 0 }),
+      positionOf: () => ({ epoch: 0 }),
       readsLatest: () => false,
       mayRepair: true,
       report: () => Promise.resolve(),

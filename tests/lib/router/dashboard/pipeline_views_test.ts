@@ -31,7 +31,7 @@ Deno.test("pipelineView() links the offsets of a buffer's reader, and the overvi
     createPipeline: { pipelineId: "p", config },
   }, new AbortController().signal);
   const { state } = replicated;
-  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const survey = new Survey({ state, clock: systemClock, processes: () => [] });
   const { sources } = await pipelineView(
     state,
     survey,
@@ -61,7 +61,7 @@ Deno.test("overview() has the text of a condition only for a browser that may re
   await replicated.change("create", {
     createPipeline: { pipelineId: "p", config },
   }, new AbortController().signal);
-  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const survey = new Survey({ state, clock: systemClock, processes: () => [] });
   for (const mayRead of [true, false]) {
     const view = await overview(state, survey, new Query(`files=${mayRead}`));
     assertEquals(JSON.stringify(view).includes("secret"), mayRead);
@@ -93,7 +93,7 @@ Deno.test("overview() counts the tables that a mirror leaves out only until its 
       waitsFor: "a key",
     }],
   });
-  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const survey = new Survey({ state, clock: systemClock, processes: () => [] });
   const shown = async () =>
     (await overview(state, survey, new Query(""))).pipelines.rows
       .map(({ isMirror, tablesLeftOut }) => [isMirror, tablesLeftOut]);
@@ -111,7 +111,7 @@ Deno.test("the view of a renamed pipeline has the new ids", async () => {
   await new AdminClient(calls).putPipeline(
     planFrom(stages, "b -> out", "was: old").config,
   );
-  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const survey = new Survey({ state, clock: systemClock, processes: () => [] });
   const { graph } = await pipelineView(state, survey, new Query("pipeline=p"));
   assertEquals([graph.id, graph.stages[0]!.id, graph.edges[0]!.from], [
     "p",
@@ -131,7 +131,7 @@ Deno.test("overview() puts critical pipelines first, then those with warnings, t
       createPipeline: { pipelineId: id, config, enabled: !id.endsWith("off") },
     }, new AbortController().signal);
   }
-  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const survey = new Survey({ state, clock: systemClock, processes: () => [] });
   for (const id of ["a-off", "c-used"]) {
     survey.traffic.pipelines.set(id, new PipelineTraffic(false));
   }

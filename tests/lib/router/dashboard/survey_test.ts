@@ -13,7 +13,7 @@ Deno.test("Survey names a router that does not answer, and spares a large cluste
   const survey = new Survey({
     state: { pipelines, sidecars },
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
-    places: () => [{
+    processes: () => [{
       name: "router 2",
       activity: () =>
         Promise.reject(new ConveyorError(Code.Unavailable, "away")),

@@ -48,7 +48,7 @@ export type Heartbeats = (serviceId: string) => number | undefined;
 
 /** The parts of this router that the dashboard calls. */
 export interface OwnRouter {
-  readonly activity: Place["activity"];
+  readonly activity: Process["activity"];
   readonly admin: Pick<AdminHandler, "enablePipeline" | "disablePipeline">;
   readonly tails: Pick<TailHandler, "tail">;
   readonly stageErrors: (
@@ -62,13 +62,13 @@ export interface OwnRouter {
   >;
 }
 
-export interface PlacesParts extends RouterPlace {
+export interface ProcessesParts extends RouterPlace {
   readonly own: OwnRouter;
   readonly dial: ConnectOptions;
 }
 
 /** A router or a sidecar. */
-export interface Place {
+export interface Process {
   /** For people: "router 2". */
   readonly name: string;
   readonly activity: (
@@ -80,12 +80,12 @@ export function routerName(nodeId: number): string {
   return `router ${nodeId}`;
 }
 
-export class Places {
-  readonly #parts: PlacesParts;
+export class Processes {
+  readonly #parts: ProcessesParts;
   readonly #channels: ChannelPool;
   readonly #closing: AbortSignal;
 
-  constructor(parts: PlacesParts, closing: AbortSignal) {
+  constructor(parts: ProcessesParts, closing: AbortSignal) {
     this.#parts = parts;
     this.#closing = closing;
     this.#channels = new ChannelPool({
@@ -99,7 +99,7 @@ export class Places {
   }
 
   /** All routers, and the live sidecars. Closes the connections to processes that have left. */
-  refresh(): readonly Place[] {
+  refresh(): readonly Process[] {
     const { nodeId, own, replicated: { state } } = this.#parts;
     const sidecars = state.sidecars.list().filter(({ expired }) => !expired);
     this.#channels.keepOnly(

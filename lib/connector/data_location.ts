@@ -1,8 +1,8 @@
-/** The places that sources read and sinks write, in a form that shows a loop without asking a server. */
+/** The locations that sources read and sinks write, in a form that shows a loop without asking a server. */
 import { hostOf } from "./option.ts";
 
-export interface Place {
-  /** From `serverAt` or `serverOf`. Two places are on one server if they share an entry. */
+export interface DataLocation {
+  /** From `serverAt` or `serverOf`. Two locations are on one server if they share an entry. */
   readonly servers: readonly string[];
   /** A topic, a table or a path. If the sink makes up a part of each name, the text before that part. */
   readonly name: string;
@@ -10,9 +10,9 @@ export interface Place {
   readonly ending?: string;
 }
 
-export interface ReadPlace extends Pick<Place, "servers"> {
-  /** Gets the place of a sink that has the same connector and server. False if the source does not read it. */
-  loopWith(written: Place): Loop | false;
+export interface ReadLocation extends Pick<DataLocation, "servers"> {
+  /** Gets the location of a sink that has the same connector and server. False if the source does not read it. */
+  loopWith(written: DataLocation): Loop | false;
 }
 
 export interface Loop {

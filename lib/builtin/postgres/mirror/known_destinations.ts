@@ -1,22 +1,22 @@
 /**
- * What one write of a mirror knows about its target, so that the notices of a batch need no query each. A place
+ * What one write of a mirror knows about its target, so that the notices of a batch need no query each. A destination
  * is read together with those of the next tables. It shows the statements of the open transaction as done.
  */
 import type { SourceType } from "../../../data/table_change.ts";
 import { mirrorTablesAtOnce } from "../../../mirror/limits.ts";
 import type { TableName } from "../../../connector/contract.ts";
 import { databaseIdOf } from "../database.ts";
-import type { Place } from "./place.ts";
+import type { Destination } from "./destination.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import type { PostgresTarget } from "./target.ts";
 import { missingTypes } from "./target_types.ts";
 import type { TypeGoal } from "./type_plan.ts";
 
-export class KnownPlaces {
+export class KnownDestinations {
   readonly #target: PostgresTarget;
   readonly #tablesAhead: () => Iterable<TableName>;
   /** By the name at the target, which two tables of the source may both want. */
-  readonly #places = new Map<string, Place>();
+  readonly #destinations = new Map<string, Destination>();
   readonly #written = new Set<string>();
   readonly #types = new Set<string>();
   #databaseId: string | undefined;
@@ -28,33 +28,33 @@ export class KnownPlaces {
     this.#tablesAhead = tablesAhead;
   }
 
-  async get(source: TableName): Promise<Place> {
+  async get(source: TableName): Promise<Destination> {
     const key = this.#keyOf(source);
-    if (!this.#places.has(key)) await this.#read(source);
-    return { ...this.#places.get(key)!, source };
+    if (!this.#destinations.has(key)) await this.#read(source);
+    return { ...this.#destinations.get(key)!, source };
   }
 
-  set(place: Place): void {
-    this.#places.set(sqlNameOf(place.name), place);
+  set(destination: Destination): void {
+    this.#destinations.set(sqlNameOf(destination.name), destination);
   }
 
-  forget({ name }: Place): void {
-    this.#places.delete(sqlNameOf(name));
+  forget({ name }: Destination): void {
+    this.#destinations.delete(sqlNameOf(name));
   }
 
   /** Any table or type may have changed. */
   clear(): void {
-    if (this.#places.size > 0) this.#reach = 1;
-    this.#places.clear();
+    if (this.#destinations.size > 0) this.#reach = 1;
+    this.#destinations.clear();
     this.#types.clear();
   }
 
-  noteWrite({ name }: Place): void {
+  noteWrite({ name }: Destination): void {
     this.#written.add(sqlNameOf(name));
   }
 
   /** False if the table may have rows. */
-  isEmpty({ name, bytes }: Place): boolean {
+  isEmpty({ name, bytes }: Destination): boolean {
     return bytes === 0 && !this.#written.has(sqlNameOf(name));
   }
 
@@ -78,11 +78,11 @@ export class KnownPlaces {
     for (const table of this.#tablesAhead()) {
       if (tables.size >= this.#reach) break;
       const key = this.#keyOf(table);
-      if (!this.#places.has(key)) tables.set(key, table);
+      if (!this.#destinations.has(key)) tables.set(key, table);
     }
     this.#reach = Math.min(4 * this.#reach, mirrorTablesAtOnce);
-    const places = await this.#target.placesOf([...tables.values()]);
-    for (const place of places) this.set(place);
+    const destinations = await this.#target.placesOf([...tables.values()]);
+    for (const destination of destinations) this.set(destination);
   }
 
   #keyOf(source: TableName): string {

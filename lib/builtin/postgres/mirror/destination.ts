@@ -12,7 +12,7 @@ import {
   targetTableSql,
 } from "./target_table.ts";
 
-export interface Place {
+export interface Destination {
   readonly source: TableName;
   readonly name: TableName;
   /** Both exist if there is no loss. */
@@ -28,18 +28,20 @@ export interface Place {
   readonly bytes: number;
   /** True if definitions that were set aside wait to be created again. */
   readonly hasSetAside: boolean;
-  /** True if the mirror has another place for the same table of the source, from an earlier option "table". */
+  /** True if the mirror has another destination for the same table of the source, from an earlier option "table". */
   readonly hasTwin: boolean;
 }
 
 /** At `apply` the ledger can be missing, or lack the states. */
 type LedgerAccess = "missing" | "closed" | "open";
 
-type Found = Pick<Place, "hasSchema" | "bytes" | "hasSetAside" | "hasTwin"> & {
-  readonly table: TargetTable | null;
-  readonly claim?: Claim | null;
-  readonly state?: TableState | null;
-};
+type Found =
+  & Pick<Destination, "hasSchema" | "bytes" | "hasSetAside" | "hasTwin">
+  & {
+    readonly table: TargetTable | null;
+    readonly claim?: Claim | null;
+    readonly state?: TableState | null;
+  };
 
 const claimSql =
   "(select to_json(c) from conveyor.mirror_tables c where target = wanted.name) as claim";
@@ -55,12 +57,12 @@ const ledgerSql: Record<LedgerAccess, string> = {
     (select state from conveyor.mirror_tables join conveyor.table_states using (id) where target = wanted.name)`,
 };
 
-export async function readPlaces(
+export async function readDestinations(
   sql: Queries,
-  wanted: readonly Pick<Place, "source" | "name">[],
+  wanted: readonly Pick<Destination, "source" | "name">[],
   mirror: string,
   ledger: LedgerAccess,
-): Promise<Place[]> {
+): Promise<Destination[]> {
   const names = JSON.stringify(wanted.map(({ name }) => sqlNameOf(name)));
   const rows = await readCatalog(
     sql,
@@ -74,7 +76,7 @@ export async function readPlaces(
       [textParameter(sql, names)],
     ),
   );
-  const places: Place[] = [];
+  const destinations: Destination[] = [];
   for (const [at, row] of rows.entries()) {
     const root = row.table?.partitionOf, claim = row.claim ?? undefined;
     const isPartition = Boolean(root) && ledger !== "missing" &&
@@ -86,7 +88,7 @@ export async function readPlaces(
       ? await readTarget(sql, nextTableOf(claim!))
       : undefined;
     const table = !isPartition && row.table || undefined;
-    places.push({
+    destinations.push({
       ...row,
       ...wanted[at]!,
       table,
@@ -96,16 +98,19 @@ export async function readPlaces(
       isPartition,
     });
   }
-  return places;
+  return destinations;
 }
 
 /** True if the mirror keeps the copy of this table of the source there. */
-export function isClaimedBy({ claim, source }: Place, mirror: string): boolean {
+export function isClaimedBy(
+  { claim, source }: Destination,
+  mirror: string,
+): boolean {
   return claim?.mirror === mirror && claim.source === sqlNameOf(source);
 }
 
 /** For a schema that exists, `if not exists` would still need the right to create one. */
-export function schemaCreation({ name, hasSchema }: Place): string[] {
+export function schemaCreation({ name, hasSchema }: Destination): string[] {
   return hasSchema
     ? []
     : [`create schema if not exists ${identifier(name.schema)}`];
