@@ -60,21 +60,6 @@ export function withImpliedOptions(plan: Plan): Plan {
   }));
 }
 
-/** A router of a lower level skips implied options. They stay out of a pipeline's level, which would end the way back. */
-export const impliedOptionsLevel = 12;
-
-/** True if this edit makes a source read its cells with `auto`, which only implied options say. */
-export function impliesAuto(plan: Plan, before: Plan | undefined): boolean {
-  const impliedIn = ({ config }: PlannedStage) =>
-    config.connector?.impliedOptions;
-  return plan.stages.some((stage) =>
-    impliedIn(stage) && cellUse(plan, stage.id) === "auto" &&
-    !before?.stages.some((it) =>
-      it.id === stage.id && impliedIn(it) === impliedIn(stage)
-    )
-  );
-}
-
 /** A program can send them with any connector, but only the router decides. */
 export function withoutImpliedOptions(config: PipelineConfig): PipelineConfig {
   const { stages, buffer, deadLetter } = config;

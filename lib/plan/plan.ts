@@ -25,7 +25,7 @@ import { lookupWarnings } from "./lookup_checks.ts";
 import { pullFaults } from "./pull_checks.ts";
 import { repeatFaults, repeatWarnings } from "./repeat_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
-import { graphLevel, letterLevel, pipelineLevel } from "./pipeline_level.ts";
+import { pipelineLevel } from "./pipeline_level.ts";
 import { type PlannedStage, type Reading, readingOf } from "./reading.ts";
 import { referenceFaults, withConfigMarks } from "./reference_checks.ts";
 import { replaceFaults } from "./replace_checks.ts";
@@ -150,11 +150,7 @@ export class Plan {
 
   /** The command level that each router needs to run the pipeline. */
   get level(): number {
-    return Math.max(
-      pipelineLevel(this.running.parts),
-      graphLevel(this.config),
-      letterLevel(this.config),
-    );
+    return pipelineLevel(this.running.parts);
   }
 
   /** Names what the connectors create on their servers: `replication slot "orders"`. */

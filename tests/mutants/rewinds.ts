@@ -56,12 +56,4 @@ export const rewindMutants: readonly Mutant[] = [{
     from: "same && addsBuffer &&",
     to: "same && !same &&",
   }],
-}, {
-  name: "rewind is stored beside a router of the last release",
-  job: "update/steps/again",
-  edits: [{
-    file: "lib/router/handlers/source_rewinds.ts",
-    from: "const rewindLevel = 12;",
-    to: "const rewindLevel = 11;",
-  }],
 }];

@@ -4,7 +4,6 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Root, Type } from "protobufjs";
-import { readPipelines } from "../../lib/apply/pipeline_file.ts";
 import type { Random } from "../../lib/base/random.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
 import { decodeAnswer } from "../../lib/metadata/state/answer.ts";
@@ -22,7 +21,6 @@ import { State } from "../../lib/metadata/state/state.ts";
 import type { SaveCheckpoint } from "../../proto/messages/state.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { codecNamed } from "../../proto/schema.ts";
-import { configCodec } from "../../proto/shared_codecs.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   lastLevel as level,
@@ -46,30 +44,6 @@ testOrSkip(missing, "the way back leads to the last release", async () => {
     level: levels.commandLevel,
   });
 });
-
-testOrSkip(
-  missing,
-  "the last release keeps implied options, and runs without them",
-  async () => {
-    const { configCodec: oldCodec } = await released("proto/shared_codecs.ts");
-    const { Plan: OldPlan } = await released("lib/plan/plan.ts");
-    const { plan } = readPipelines(
-      "p.yaml",
-      `id: p
-stages:
-  - { id: in, connector: { file: { path: a.csv } } }
-  - { id: out, connector: { sqlite: { path: a.db, table: t } } }
-edges: [in -> out]`,
-    )[0]!;
-    assert(plan.config.stages[0]!.connector!.impliedOptions);
-    assert(plan.level <= level);
-    const bytes = configCodec.encode(plan.config);
-    const old = new OldPlan(oldCodec.decode(bytes));
-    assertEquals(old.faults, []);
-    assertEquals(old.stages[0].options.types, undefined);
-    assertEquals(oldCodec.encode(old.config), bytes);
-  },
-);
 
 /** Each kind of command and each of its fields, with its number and type. */
 function partsOf(root: Root): Map<CommandPart, string> {

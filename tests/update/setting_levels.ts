@@ -87,18 +87,9 @@ function fieldsOf(root: Root): ReadonlySet<string> {
 }
 
 /** A valid stage for each field that the last release lacks, such as "Stage.rate". */
-const laterFields: Readonly<Record<string, object>> = {
-  "Stage.resolvesConfig": { resolvesConfig: true },
-};
+const laterFields: Readonly<Record<string, object>> = {};
 /** The same for the fields outside of stages. */
-const laterOfPipeline: Readonly<Record<string, object>> = {
-  "DeadLetterPolicy.includeSourceRecord": {
-    deadLetter: { includeSourceRecord: true },
-  },
-};
-
-/** No user asks for this field. A router of the last release skips it, and reads cells as that release does. */
-const ignored = new Set(["ConnectorConfig.impliedOptions"]);
+const laterOfPipeline: Readonly<Record<string, object>> = {};
 
 export async function testSettingLevels(): Promise<void> {
   testOrSkip(
@@ -128,7 +119,7 @@ export async function testSettingLevels(): Promise<void> {
         (await import(`${root}proto/proto_files.ts`)).parseContract(),
       );
       assertEquals(
-        [...fieldsOf(parseContract()).difference(known).difference(ignored)]
+        [...fieldsOf(parseContract()).difference(known)]
           .filter((field) =>
             levelOfStage(laterFields[field] ?? {}, laterOfPipeline[field]) <=
               level

@@ -12,21 +12,18 @@ import {
   driverAt,
   type Spec,
 } from "../../connector/definition.ts";
-import { group, since, type ValueOf } from "../../connector/option.ts";
+import { group, type ValueOf } from "../../connector/option.ts";
 import { lineOf } from "./head.ts";
 
-const options = since(
-  12,
-  group({
-    max_bytes: maxBytesField("The size of the file."),
-    keep: keepField,
-    partitions: partitionsField(
-      1,
-      "With more, a stage with `parallelism` can spread the records without a key that come from several partitions.",
-    ),
-    ...bufferFields,
-  }),
-);
+const options = group({
+  max_bytes: maxBytesField("The size of the file."),
+  keep: keepField,
+  partitions: partitionsField(
+    1,
+    "With more, a stage with `parallelism` can spread the records without a key that come from several partitions.",
+  ),
+  ...bufferFields,
+});
 
 export type DiskOptions = ValueOf<typeof options>;
 

@@ -1,14 +1,7 @@
 /** The options and facts that both durable buffers have. */
 import type { BufferOptions } from "../definition.ts";
 import type { Facts } from "../facts.ts";
-import {
-  duration,
-  type Field,
-  flag,
-  integer,
-  optional,
-  since,
-} from "../option.ts";
+import { duration, type Field, flag, integer, optional } from "../option.ts";
 import {
   bufferKeepMsMax,
   bufferMessageBytes,
@@ -35,7 +28,7 @@ export function maxBytesField(help: string): Field<number> {
 
 /** In milliseconds. */
 export const keepField: Field<number> = optional(
-  since(12, duration(0, bufferKeepMsMax)),
+  duration(0, bufferKeepMsMax),
   "How long a settled record stays, so that `offsets reset` can send it again.",
   { readAs: 0 },
 );

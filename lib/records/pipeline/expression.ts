@@ -34,8 +34,6 @@ export interface Expression {
   readonly hugeInteger: bigint | undefined;
   /** The reason why the literal of a time, a duration or a zone is invalid, if any. */
   readonly timeFault: string | undefined;
-  /** The names of the functions that it calls. */
-  readonly calls: ReadonlySet<string>;
   /** The depth of its nested loops. */
   readonly loops: number;
   /** Undefined if the expression has no value only because a field is missing or null. */
@@ -91,7 +89,7 @@ function compile(source: string): ExpressionResult {
     if (typeof value === "boolean") return value;
     return value === missing ? undefined : { source, error: value };
   };
-  const { reads, metadataKeys, hugeInteger, timeFault, calls, loops } = tree;
+  const { reads, metadataKeys, hugeInteger, timeFault, loops } = tree;
   return {
     kind: "compiled",
     expression: {
@@ -99,7 +97,6 @@ function compile(source: string): ExpressionResult {
       metadataKeys,
       hugeInteger,
       timeFault,
-      calls,
       loops,
       test,
     },

@@ -1,7 +1,7 @@
 /**
- * Inspects the tree of an expression before it runs: the fields that it reads, the functions that
- * it calls, the depth of its loops, and whether its regular expressions are valid. Also renames the
- * calls of replaced functions, and encodes byte literals as UTF-8.
+ * Inspects the tree of an expression before it runs: the fields that it reads, the depth of its
+ * loops, and whether its regular expressions are valid. Also renames the calls of replaced
+ * functions, and encodes byte literals as UTF-8.
  */
 import { quote } from "../../base/errors.ts";
 import {
@@ -21,8 +21,6 @@ export interface ExpressionTree {
   readonly reads: ReadonlySet<RecordField>;
   /** The metadata keys that it reads by name. */
   readonly metadataKeys: ReadonlySet<string>;
-  /** The names of the functions that it calls. */
-  readonly calls: ReadonlySet<string>;
   /** Depth of nested loops. */
   readonly loops: number;
   /** An integer literal outside the range of int, if any. */
@@ -37,7 +35,6 @@ export interface ExpressionTree {
 export function inspectExpression(root: ExpressionNode): ExpressionTree {
   const reads = new Set<RecordField>();
   const metadataKeys = new Set<string>();
-  const calls = new Set<string>();
   let loops = 0;
   let fault: string | undefined;
   let timeFault: string | undefined;
@@ -46,7 +43,6 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
   const visit = (node: ExpressionNode, depth: number): void => {
     loops = Math.max(loops, depth);
     if (node.op === "call" || node.op === "rcall") {
-      calls.add(node.args[0]);
       timeFault ??= checkTime(node);
       fault ??= checkCall(node);
       if (node.op === "rcall" && loopNames.has(node.args[0])) {
@@ -85,7 +81,7 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
   };
   visit(root, 0);
   if (reads.has("json")) reads.add("payload");
-  return { reads, metadataKeys, calls, loops, hugeInteger, timeFault, fault };
+  return { reads, metadataKeys, loops, hugeInteger, timeFault, fault };
 }
 
 /** Encodes a byte literal as UTF-8. The library takes only the lower byte of each character. */

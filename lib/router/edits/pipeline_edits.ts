@@ -12,7 +12,6 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import { hostedCount } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
-import { impliedOptionsLevel, impliesAuto } from "../../plan/cell_paths.ts";
 import { type Edit, editOf } from "../../plan/edits/edit.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { sharingSink } from "../../plan/related_plans.ts";
@@ -105,9 +104,6 @@ export class PipelineEdits {
     const edit = editOf(written, { pipelines, history, checkpoints }, rollback);
     const { plan, before, present } = edit;
     refuse(written.config, edit.faults);
-    if (impliesAuto(plan, before)) {
-      this.#replicated.metadata.requireLevel(impliedOptionsLevel);
-    }
     const checked = await checkHosted(
       plan,
       pipelines,

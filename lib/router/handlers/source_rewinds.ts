@@ -57,8 +57,6 @@ export interface WantedRewind {
   readonly sinks?: readonly string[];
 }
 
-/** A router of a lower level would take a partition over, and send its settled records to all sinks. */
-const rewindLevel = 12;
 const beginning = "1970-01-01T00:00:00Z";
 
 /** Needs a state that is up to date. */
@@ -165,7 +163,7 @@ async function store(
     );
     const { answer } = await metadata.propose(
       encodeCommand({ saveCheckpoint }),
-      { signal, levels: { full: rewindLevel, least: rewindLevel } },
+      { signal },
     );
     const { refusal } = decodeAnswer(answer);
     if (!refusal) return;

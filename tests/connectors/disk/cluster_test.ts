@@ -1,5 +1,5 @@
 /** A buffer on disk is for one router of this version. Each refusal names the steps, and they work. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { runServer } from "../../fixtures/process/server_process.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -74,20 +74,18 @@ testOrSkip(
 
 testOrSkip(
   await releaseMissing(lastRelease),
-  "the last release refuses a data directory that has had a buffer on disk",
+  "the last release delivers the records that wait in a buffer on disk",
   () =>
     withVersions(lastRelease, async ({ present, released }) => {
       await using shop = new Shop();
-      await using router = await HostedRouter.start(present);
-      await router.apply(shop.file());
-      await shop.push(router.url, 5);
-      await router.restart("SIGKILL", async () => {
-        const { code, stderr } = await runServer(ports, released);
-        assert(
-          code !== 0 && /a later version of the router wrote it/.test(stderr),
-          stderr,
-        );
-      });
+      {
+        await using router = await HostedRouter.start(present);
+        await router.apply(shop.file());
+        await shop.push(router.url, 5);
+        router.process.signal("SIGKILL");
+        await router.process.ended();
+      }
+      await using _router = await HostedRouter.start(released);
       await (await shop.start()).delivered();
     }),
 );

@@ -63,21 +63,6 @@ Deno.test("a stored pipeline keeps its references as text", () => {
       .stages[1];
   const { config } = planOf(configOf({ condition: { recordType: x } }));
   const stored = new Plan({ ...config, stages: config.stages.with(1, stage) });
-  assertEquals([stored.faults, stored.level], [[], 11]);
+  assertEquals(stored.faults, []);
   assertEquals(stored.pipeline.stages[1].config, { a: x, b: `$${x}` });
-});
-
-Deno.test("only a config with references, and hash(), need level 12", () => {
-  const polling = { code: "f", every: { seconds: 60n } };
-  const levels = [
-    { stage: { config: { a: "b" }, resolvesConfig: true } },
-    { stage: { function: polling, config: { a: x } } },
-    { stage: { function: polling, config: { a: `$${x}` } } },
-    { stage: { config: { a: x } } },
-    { condition: { expression: "record.type == 'hash(a)'" } },
-    {
-      condition: { not: { condition: { expression: "hash(record.key) > 1" } } },
-    },
-  ].map((parts) => planOf(configOf(parts)).level);
-  assertEquals(levels, [11, 11, 12, 12, 11, 12]);
 });

@@ -50,6 +50,7 @@ const checksOf: Record<
   "dbc4ea43": totalChecks,
   "39ed5f10": readerChecks,
   "0e33c0539": readerChecks,
+  "edf80b90a": readerChecks,
 };
 
 /** The numbers that are sent at a time. */

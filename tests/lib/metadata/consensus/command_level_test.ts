@@ -2,7 +2,7 @@
  * Routers of two versions in one cluster. No command may be written that one of them would apply
  * differently. Each node has a machine that knows commands up to a level. Node 1 leads.
  */
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { MemberLevels } from "../../../../lib/metadata/consensus/command_level.ts";
 import type { ConsensusOptions } from "../../../../lib/metadata/consensus/settings.ts";
@@ -125,16 +125,6 @@ Deno.test("a member with an unknown level blocks new commands until the log cont
       assertMatch(error.message, /node 3 must be started, or removed/);
     }
   }
-});
-
-Deno.test("requireLevel names an old member only until it is removed", async () => {
-  const { cluster } = await clusterOf([1, 1, 0]);
-  await using _ = cluster;
-  const leader = cluster.metadata(1);
-  await rejection(leader.propose(command, newKind), Code.FailedPrecondition);
-  assertThrows(() => leader.requireLevel(1), Error, "node 3 must be updated");
-  await leader.changeMembership([{ type: "removeNode", nodeId: 3 }]);
-  leader.requireLevel(1);
 });
 
 Deno.test("a learner of level 0 also blocks new commands", async () => {
