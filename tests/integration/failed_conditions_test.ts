@@ -140,3 +140,33 @@ Deno.test("run and test show the dead letter of a condition", async () => {
   cases(", dead_letters: [{ stage: read }]");
   assertEquals((await conveyor("test")).code, 0);
 });
+
+Deno.test("once names the sink that has the record, and replays it from its data directory to the other", async () => {
+  const lines = ["2026-07-31T08:00:00Z", "2026-07-31 08:00:00 UTC"]
+    .map((time) => JSON.stringify({ time }));
+  using folder = new OnceFolder().write("in.jsonl", `${lines.join("\n")}\n`);
+  const file = (path: string) => ({ connector: { file: { path } } });
+  const stages = {
+    read: file("in.jsonl"),
+    archive: file("archive.jsonl"),
+    alerts: file("alerts.jsonl"),
+  };
+  const write = (text: string) => {
+    const expression = `timestamp(${text}) > timestamp('2026-06-01T00:00:00Z')`;
+    return folder.pipeline(stages, {
+      edges: ["read -> archive", {
+        from_stage: "read",
+        to_stage: "alerts",
+        condition: { expression },
+      }],
+    });
+  };
+  const time = "record.json.time";
+  const first = await write(time).run("once p.yaml --data-dir d");
+  assertMatch(first.stderr, /^1 dead letter/m);
+  assertMatch(first.stderr, /the record went to "archive"/);
+  assertEquals(folder.lines("alerts.jsonl"), [lines[0]]);
+  await write(`${time}.substring(0, 19)`).follow(first, "replay them");
+  assertEquals(folder.lines("alerts.jsonl"), lines);
+  assertEquals(folder.lines("archive.jsonl"), lines);
+});

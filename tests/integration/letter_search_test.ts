@@ -12,6 +12,7 @@ import {
 import { TailClient } from "../../clients/tail_client.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
 import { lettersService } from "../../proto/services.ts";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { card, maskedShop } from "../fixtures/routers/masked_shop.ts";
 import { until } from "../fixtures/time/until.ts";
 
@@ -184,4 +185,34 @@ Deno.test("a discard says until when a buffer can still have the record", async 
   const said = await shop.run("letters", "discard", "--search", "c0@", "--yes");
   const [, time] = /pipeline "shop" .* until about (.*)/.exec(said)!;
   assertEquals(Math.round((Date.parse(time) - Date.now()) / 3_600_000), 7 * 24);
+});
+
+Deno.test("the filters work on the data directory of once, whose replay needs --force", async () => {
+  using folder = new OnceFolder();
+  const types = { n: "integer" };
+  const table = {
+    table: "a",
+    create: true,
+    key: ["id"],
+    on_conflict: "update",
+  };
+  folder.write("a.csv", "id,n\n1,ada\n2,bob\n3,bea\n").pipeline({
+    read: { connector: { file: { path: "a.csv", types } } },
+    save: { connector: { sqlite: { path: "a.db", ...table } } },
+  });
+  const run = (line: string) => folder.shell(`${line} --data-dir state`);
+  const first = await run("once p.yaml");
+  await run("letters export bob.jsonl --search BOB");
+  assertEquals(folder.lines("bob.jsonl").length, 1);
+  assertMatch((await run("letters replay --all")).stderr, /add --force/);
+  assertMatch(
+    (await run("letters discard --search bob --yes")).stdout,
+    /^1 dead/,
+  );
+  const { stdout } = await folder.follow(
+    first,
+    "replay them, even over newer data",
+    1,
+  );
+  assertMatch(stdout, /^0 settled, 2 kept/m);
 });

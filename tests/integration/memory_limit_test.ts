@@ -7,6 +7,7 @@ import { gzipSync } from "node:zlib";
 import { assert, assertEquals } from "@std/assert";
 import { SourceClient } from "../../clients/mod.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
+import { chainOf, on } from "../fixtures/routers/chains.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
 import { ownPeakOf } from "../bench/process_usage.ts";
@@ -142,3 +143,22 @@ Deno.test("a memory limit lowers the default of a function's memory_mib, but not
   await router.process.line("64 MiB that the router's memory limit leaves");
   await until(() => router.process.stdout === "passed own\n");
 });
+
+for (
+  const [way, memoryMib, args] of [
+    ["a limit of 512 MiB", 512, []],
+    ["--buffer-total-bytes", 256, ["--buffer-total-bytes", `${24 * mib}`]],
+  ] as const
+) {
+  Deno.test(`a record of 10 MiB arrives with ${way}`, async () => {
+    const env = { CONVEYOR_MEMORY_LIMIT_BYTES: `${memoryMib * mib}` };
+    await using router = await HostedRouter.start({ env, args });
+    const path = `${router.folder}/scans.jsonl`;
+    await router.apply(
+      chainOf("scans", [{ source: "scans" }, on("file", { path })]),
+    );
+    await using client = await SourceClient.connect(router.url, "scans");
+    await client.push([{ payload: Buffer.from(`"${"a".repeat(10 * mib)}"`) }]);
+    assertEquals(Deno.statSync(path).size, 10 * mib + 3);
+  });
+}

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { Code, ConveyorError, runOnce } from "@conveyor/grpc";
 import { serveTransform } from "@conveyor/grpc/connector";
+import { blockedWaitMs } from "../../lib/once/limits.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
 const read = { connector: { file: { path: "in.csv", types: "text" } } };
@@ -94,14 +95,15 @@ Deno.test("run ends at a blocked record", unchecked, async () => {
 });
 
 Deno.test(
-  "runOnce waits for a sink that throws for a while, and for a longer outage",
+  "runOnce waits for a sink that throws for a while, and longer for an outage or with waitMs",
   unchecked,
   async () => {
     const outages = [
       [6_000, new Error("the pool is closed")],
       [13_000, new ConveyorError(Code.Unavailable, "down")],
+      [blockedWaitMs + 2_000, new Error("closed"), { waitMs: 60_000 }],
     ] as const;
-    await Promise.all(outages.map(async ([ms, error]) => {
+    await Promise.all(outages.map(async ([ms, error, options]) => {
       const stored: number[] = [];
       let endMs: number | undefined;
       const sink = ({ json }: { json: number }) => {
@@ -116,7 +118,7 @@ Deno.test(
           { id: "out", sink },
         ],
         edges: ["in -> out"],
-      }, { onWarning: () => {} });
+      }, { ...options, onWarning: () => {} });
       assertEquals([finished, stored], [true, [1, 2, 3]]);
     }));
   },

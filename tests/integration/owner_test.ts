@@ -45,7 +45,7 @@ import {
 } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { helloOf } from "../fixtures/consensus/raft_stream.ts";
-import { ctl } from "../fixtures/process/ctl.ts";
+import { ctl, ctlFromSources } from "../fixtures/process/ctl.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
@@ -442,4 +442,16 @@ test("a sidecar with only its own token shows no records to another user", async
     }, { metadata: { authorization } });
   await rejection(ask("None"), Code.PermissionDenied);
   await ask("Bearer own-token");
+});
+
+test("a program with narrow permissions works with the flag that its error names", async () => {
+  await using site = await startSite();
+  const run = (...flags: string[]) =>
+    ctlFromSources(["letters", "list", "--router", site.url], {
+      deno: ["--no-prompt", "--ignore-env", "--allow-net=127.0.0.1", ...flags],
+    });
+  const { stderr } = await run();
+  assertStringIncludes(stderr, "--allow-read=");
+  const after = await run(/--allow-read=\S+/.exec(stderr)![0]);
+  assertEquals(after.code, 0, after.stderr);
 });

@@ -21,6 +21,7 @@ import type { MessageInit } from "../../proto/codec.ts";
 import type { PushRequest } from "../../proto/messages/source.ts";
 import { checkpointService, pushService } from "../../proto/services.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
 import {
   line,
   numberOf,
@@ -29,6 +30,7 @@ import {
 } from "../fixtures/routers/router_setup.ts";
 import { Consumer } from "../fixtures/services/consumer.ts";
 import { pulled } from "../fixtures/state/checked_plans.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const places = ["router", "sidecar"] as const;
 const range = (count: number, first: number) =>
@@ -408,3 +410,31 @@ for (const place of places) {
     assert(answers[0]!.credits!.expiresAtMs > Date.now());
   });
 }
+
+Deno.test("a source without a pipeline opens a problem, and its records arrive once it has one", async () => {
+  await using setup = await RouterSetup.start();
+  const stored = await setup.store();
+  const isAdvised = async () => {
+    const { stdout } = await ctl(["problems", "--router", setup.url]);
+    return /source "numbers".*Create its pipeline/s.test(stdout);
+  };
+  const source = await setup.source();
+  await assertRejects(() => source.pushAll(numbers(2)));
+  await until(isAdvised);
+  await (await setup.admin()).createPipeline(line("store"));
+  await source.pushAll(numbers(2));
+  assertEquals(stored, [1, 2]);
+  await until(async () => !await isAdvised());
+});
+
+Deno.test("a fresh event takes a key in place of a partition", async () => {
+  await using shop = await startShop();
+  const source = await shop.producer("router");
+  await assertRejects(
+    () => source.push({ id: { partition: 1 }, json: 1 }),
+    Error,
+    '"key"',
+  );
+  await source.push({ key: "1", json: 2 });
+  assertEquals(shop.stored, [2]);
+});

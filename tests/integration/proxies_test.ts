@@ -4,10 +4,15 @@
  * calls with a page.
  */
 import { assert, assertEquals } from "@std/assert";
+import { once } from "node:events";
+import { createServer } from "node:http2";
+import { DeadLetterClient } from "@conveyor/grpc";
 import { TransformClient } from "../../clients/transform_client.ts";
 import { Code, UnansweredError } from "../../lib/base/errors.ts";
 import { Nginx, nginxMissing } from "../fixtures/net/nginx.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { chainOf } from "../fixtures/routers/chains.ts";
+import { numbers, RouterSetup } from "../fixtures/routers/router_setup.ts";
 import {
   recordOf,
   startTransform,
@@ -62,4 +67,24 @@ test("an error page of nginx becomes the status that gRPC maps it to", async () 
     assertEquals([error.reason, Code[error.code]], ["proxy", Code[code]]);
     assert(error.message.includes(`${status}`), error.message);
   }
+});
+
+Deno.test("on_unavailable makes dead letters at a proxy's error page", async () => {
+  const proxy = createServer().on("stream", (call) => {
+    call.on("error", () => {}).respond({ ":status": 500 }, { endStream: true });
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  await using _ = {
+    [Symbol.asyncDispose]: () => new Promise((done) => proxy.close(done)),
+  };
+  await using setup = await RouterSetup.start();
+  const url = `http://127.0.0.1:${proxy.address().port}`;
+  const retry = { initial_backoff: "5ms", max_backoff: "20ms" };
+  const sink = { sink: { url }, on_unavailable: "dead_letter", retry };
+  const admin = await setup.admin();
+  await admin.apply(chainOf("line", [{ source: "numbers" }, sink]));
+  await (await setup.source()).push(numbers(2));
+  await using letters = await DeadLetterClient.connect(setup.url);
+  const all = await Array.fromAsync(letters.list({ pipelineId: "line" }));
+  assertEquals(all.length, 2);
 });

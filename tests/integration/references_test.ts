@@ -3,9 +3,12 @@
  * no log and no store. Method: a router in its own process, with variables that `ctl` does not have.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { Code, ConveyorError, Sidecar, SourceClient } from "@conveyor/grpc";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { numbers } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
-import { serveTransform } from "@conveyor/grpc/connector";
+import { serveSink, serveTransform } from "@conveyor/grpc/connector";
 import { registered } from "../fixtures/services/registered.ts";
 
 function ticks(count: string): string {
@@ -148,3 +151,82 @@ edges: [in -> sign -> out]
     assert(!router.process.lines.join().includes("hunter"));
   });
 }
+
+Deno.test("a config and a condition keep a reference as text in the advised forms", async () => {
+  using folder = new OnceFolder().write(
+    "in.jsonl",
+    '{"a":"${env:SALT}"}\n{"a":1}\n',
+  );
+  const pipeline = (salt, literal) =>
+    folder.pipeline({
+      read: { connector: { file: { path: "in.jsonl" } } },
+      clean: {
+        config: { salt },
+        function:
+          "export default (_, { config }) => ({ json: { ...config } });",
+      },
+      write: { connector: { file: { path: "out.jsonl" } } },
+    }, {
+      edges: ["clean -> write", {
+        from_stage: "read",
+        to_stage: "clean",
+        condition: { expression: `string(record.json.a) == ${literal}` },
+      }],
+    });
+  const { code, stderr } = await pipeline("${env:SALT}", "'${env:SALT}'").run(
+    "once p.yaml",
+  );
+  assertEquals(code, 64);
+  const [, advised] = /write ('.*') in an expression/.exec(stderr);
+  await pipeline("$${env:SALT}", advised).once();
+  assertEquals(folder.lines("out.jsonl"), ['{"salt":"${env:SALT}"}']);
+});
+
+Deno.test("a record that waits in a sidecar gets the value of a new reference", async () => {
+  await using router = await HostedRouter.start({
+    args: ["--connector-env", "REGION"],
+    env: { REGION: "eu" },
+  });
+  const local = { address: "127.0.0.1:0", signals: false };
+  const [regions, written] = [new Set(), []];
+  await using tag = await serveTransform((_, { config }) => {
+    regions.add(config.region);
+    if (config.region === "none") {
+      throw new ConveyorError(Code.Unavailable, "no");
+    }
+    return { payload: new TextEncoder().encode(config.region) };
+  }, local);
+  await using store = await serveSink(
+    ({ payload }) => void written.push(new TextDecoder().decode(payload)),
+    local,
+  );
+  await using sidecar = new Sidecar({
+    sidecarId: "pod",
+    routers: router.url,
+    grpcAddr: "127.0.0.1:0",
+    services: [
+      { name: "in", type: "source" },
+      { name: "tag", type: "transform", url: tag.url },
+      { name: "store", type: "sink", url: store.url },
+    ],
+  });
+  const pod = `http://${(await sidecar.start()).grpc}`;
+  const apply = (region) =>
+    router.apply(JSON.stringify({
+      id: "p",
+      enabled: true,
+      stages: [
+        { id: "in", source: "in" },
+        { id: "tag", transform: "tag", config: { region } },
+        { id: "out", sink: "store" },
+      ],
+      edges: ["in -> tag -> out"],
+    }));
+  await apply("none");
+  await using source = await SourceClient.connectToSidecar(pod, "in");
+  const pushed = source.pushAll(numbers(1));
+  await until(() => regions.size > 0);
+  await apply("${env:REGION}");
+  await pushed;
+  assertEquals([[...regions], written], [["none", "eu"], ["eu"]]);
+});

@@ -5,6 +5,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code, ConveyorError, RouterServer } from "@conveyor/grpc";
 import { configureLog } from "../../lib/base/log.ts";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { ownerHeaders } from "../fixtures/routers/dashboard_login.ts";
 import { maskedShop } from "../fixtures/routers/masked_shop.ts";
 import { until } from "../fixtures/time/until.ts";
@@ -203,4 +204,22 @@ Deno.test("the refusal of a replay at a removed stage names --from-source, which
   assertMatch(stdout, /no stage "book" any more.*--from-source/);
   await shop.run("letters", "replay", "--all", "--from-source");
   assertEquals(shop.ledger.got, [0]);
+});
+
+Deno.test("a replay of a file into a table with a key needs --force", async () => {
+  using folder = new OnceFolder();
+  folder.write("a.csv", "id,n\n1,2\n2,many\n");
+  const copy = "copy a.csv a.db --key id --types 'n: integer'";
+  const { stderr } = await folder.shell(copy);
+  const [, file] = /--replay (\S+)\. .* add --force/.exec(stderr)!;
+  folder.edit(file, /many/g, "9");
+  const table = async () =>
+    (await folder.shell("copy a.db - --table a --format csv")).stdout;
+  assertMatch(
+    (await folder.shell(`${copy} --replay ${file}`)).stderr,
+    /add --force/,
+  );
+  assertEquals(await table(), "id,n\n1,2\n");
+  await folder.shell(`${copy} --replay ${file} --force`);
+  assertEquals(await table(), "id,n\n1,2\n2,9\n");
 });

@@ -3,11 +3,21 @@
  * sidecar in this process, and pipelines that cannot do their work.
  */
 import { assertEquals } from "@std/assert";
-import { Sidecar, SourceClient } from "@conveyor/grpc";
+import {
+  CoordinatorClient,
+  type PodService,
+  Sidecar,
+  SourceClient,
+} from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
+import { ServiceType } from "../../proto/messages/sidecar.ts";
+import { sidecarDataService } from "../../proto/services.ts";
+import { served } from "../fixtures/net/served.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
 import {
   line,
   lineAs,
+  numberOf,
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
@@ -110,3 +120,82 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
     `${problem} (UNAVAILABLE, no pod has a working service "nowhere")`,
   ]);
 });
+
+/** Starts a sidecar. Returns its URL. */
+async function startPod(
+  stack: AsyncDisposableStack,
+  routers: string,
+  sidecarId: string,
+  ...services: PodService[]
+): Promise<string> {
+  const grpcAddr = "127.0.0.1:0";
+  const sidecar = new Sidecar({ sidecarId, routers, grpcAddr, services });
+  return `http://${(await stack.use(sidecar).start()).grpc}`;
+}
+
+Deno.test(
+  "records wait for a sink whose sidecar passes no calls, and arrive once",
+  { sanitizeOps: false, sanitizeResources: false },
+  async () => {
+    await using setup = await RouterSetup.start();
+    await using stack = new AsyncDisposableStack();
+    const admin = await setup.admin();
+    // The records of these pipelines wait in a sidecar and in a router.
+    for (const id of ["pod", "router"]) {
+      const { stages: [from, to], edges } = line("store");
+      const stages = [{ ...from!, serviceSelector: { serviceName: id } }, to!];
+      await admin.createPipeline({ id, enabled: true, stages, edges });
+    }
+    const stored: number[] = [];
+    const local = { address: "127.0.0.1:0", signals: false };
+    const store = stack.use(
+      await serveSink((record) => void stored.push(numberOf(record)), local),
+    );
+
+    // The wire contract lets a sidecar register without traits. It then gets no calls.
+    const plain = stack.use(await served(sidecarDataService, {}));
+    const coordinator = stack.use(await CoordinatorClient.connect(setup.url));
+    await coordinator.register({
+      sidecarId: "plain",
+      sidecarEndpoint: plain.url,
+      heartbeatInterval: { seconds: 60n },
+      localServices: [{
+        serviceName: "store",
+        serviceType: ServiceType.Sink,
+        localEndpoint: store.url,
+      }],
+    });
+    const middle = await startPod(
+      stack,
+      setup.url,
+      "middle",
+      { name: "pod", type: "source" },
+    );
+    const inPod = stack.use(await SourceClient.connectToSidecar(middle, "pod"));
+    const atRouter = stack.use(await SourceClient.connect(setup.url, "router"));
+
+    let acked = 0;
+    const pushes = [
+      inPod.push(numbers(3)),
+      atRouter.push(numbers(3, 4)),
+    ].map((push) => push.then(() => acked++));
+    const problem =
+      /sink "store" is behind a sidecar, which passes no calls.*sidecar "plain"/;
+    const places = { pod: "sidecar middle", router: "router 1" };
+    for (const [id, place] of Object.entries(places)) {
+      await until(async () => {
+        const { stdout } = await ctl(["problems", id, "--router", setup.url]);
+        return problem.test(stdout) && stdout.includes(place);
+      });
+    }
+    assertEquals([stored, acked], [[], 0]);
+
+    await startPod(stack, setup.url, "last", {
+      name: "store",
+      type: "sink",
+      url: store.url,
+    });
+    await Promise.all(pushes);
+    assertEquals(stored.toSorted(), [1, 2, 3, 4, 5, 6]);
+  },
+);

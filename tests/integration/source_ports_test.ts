@@ -113,3 +113,14 @@ Deno.test("trace does not know a number below the offset that no record had", as
   assertEquals(code, 1);
   assertMatch(stderr, /no router or sidecar knows this sequence number/);
 });
+
+Deno.test("the schema {} takes all JSON", async () => {
+  await using router = await HostedRouter.start();
+  const listen = `127.0.0.1:${freePort()}`;
+  const any = { type: "json", text: "{}" };
+  await router.apply(
+    fileWith({ http: { listen, format: "raw", value_schema: any } }),
+  );
+  assertMatch(await post(listen, "{}"), /^200/);
+  assertEquals(linesAt(router), ["{}"]);
+});

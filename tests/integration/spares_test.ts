@@ -19,6 +19,7 @@ import {
   unroutedPipeline,
 } from "../fixtures/routers/letter_load.ts";
 import { Pods } from "../fixtures/routers/pods.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
@@ -204,3 +205,15 @@ Deno.test(
     );
   },
 );
+
+Deno.test("with max_age, the dead letters that were stored without it expire", async () => {
+  await using cluster = await RouterCluster.start(1);
+  await cluster.apply(unroutedPipeline());
+  await using source = await SourceClient.connect(cluster.urls, "orders");
+  await source.push([{ json: 1 }]);
+  const expires = async () =>
+    /expire/.test(Object.values(await cluster.ctl("letters")).join());
+  assertEquals(await expires(), false);
+  await cluster.apply(unroutedPipeline({ dead_letter: { max_age: "30s" } }));
+  assertEquals(await expires(), true);
+});

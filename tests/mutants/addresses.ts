@@ -36,7 +36,8 @@ export const addressMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "addresses: the HTTP port has no TLS",
-  job: "update/steps/closed",
+  job: "integration/closed_routers",
+  filter: "the HTTP port",
   edits: [{
     file: "lib/net/access/guard.ts",
     from: '"httpAddr", sockets, tls,',
@@ -44,7 +45,8 @@ export const addressMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "addresses: a stranger gets the dashboard's page",
-  job: "update/steps/closed",
+  job: "integration/closed_routers",
+  filter: "the HTTP port",
   edits: [{
     file: "lib/router/dashboard/dashboard.ts",
     from: "session.name === undefined && !session.mayRead",

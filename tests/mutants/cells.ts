@@ -8,7 +8,7 @@ export const cellMutants: readonly Mutant[] = [{
     from: "(_, type) => losesSpelling(type)",
     to: "() => false",
   }],
-  job: "update/steps/cells",
+  job: "connectors/formats/late_texts",
   filter: "respells no cell",
 }, {
   name: "cells: a late text respells the floats of Parquet",

@@ -66,7 +66,7 @@ export const letterMutants: readonly Mutant[] = [
   ),
   mutant(
     "a file is replayed over newer rows without a confirmation",
-    "update/steps/letters",
+    jobs,
     "lib/command/letters/local_letters.ts",
     "!force && harmOf(failed)",
     "undefined",

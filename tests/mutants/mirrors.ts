@@ -376,7 +376,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror keeps the row of a dropped update",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
     from: 'return change ? "call" : "end";',
@@ -384,7 +384,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror guesses at a dropped delete: an archive loses its row",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
     from: "change.isPartial",
@@ -392,7 +392,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror stops at a delete in a table that a function leaves out",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
     from: "choosesTables || ",
@@ -400,7 +400,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror guesses at a dropped delete: a failing filter keeps its row",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
     from: 'failed: { insert: "filled",',
@@ -416,7 +416,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror writes the old row of a dropped delete",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/records/flow/calls/dropped_changes.ts",
     from: 'change?.op === "delete"',
@@ -424,7 +424,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a reshaped delete overwrites its row",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/sql/rows.ts",
     from: "refuseReshaped(batch, i, table);",
@@ -432,7 +432,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a delete loses its type in a function",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/records/flow/calls/kept_removals.ts",
     from: 'type !== "" && !lacksEntry',
@@ -440,7 +440,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a function without a mirror gets no omitted value",
-  job: "update/steps/mirrors",
+  job: "connectors/mirror/functions",
   edits: [{
     file: "lib/builtin/postgres/source.ts",
     from: "stream.changes.rows = values;",
@@ -448,7 +448,8 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a pattern for tables leaves out other schemas",
-  job: "update/steps/mirrors",
+  job: "connectors/sql/lost_rows",
+  filter: "other schemas",
   edits: [{
     file: "lib/sql/query/table_choice.ts",
     from: "if (tables.length === 0) return;",

@@ -58,7 +58,7 @@ export const rolloutMutants: readonly Mutant[] = [{
     from: "if (!standIn) noteUnstated(record);",
     to: "",
   }],
-  job: "update/steps/months",
+  job: "connectors/commands/cases",
   filter: "of any kind",
 }, {
   name: "rollouts: hash() changes its values",

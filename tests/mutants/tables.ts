@@ -1,8 +1,8 @@
 /** Bugs that let a table silently lose, change or repeat values. */
 import type { Mutant } from "./mutant.ts";
 
-const steps = "update/steps/tables";
-const rows = "update/steps/rows";
+const loads = "connectors/sql/table_loads";
+const rows = "connectors/sql/lost_rows";
 const values = "connectors/postgres/values";
 const stored = "stored/0e33c0539_tables";
 const clickHouse = "connectors/clickhouse/clickhouse";
@@ -24,7 +24,7 @@ function mutant(
 export const tableMutants: readonly Mutant[] = [
   mutant(
     "a field without a column is dropped",
-    steps,
+    loads,
     "sql/table.ts",
     '(create ? "add" : "dead_letter")',
     '(create ? "add" : "ignore")',
@@ -52,7 +52,7 @@ export const tableMutants: readonly Mutant[] = [
   ),
   mutant(
     "totals need no id",
-    steps,
+    loads,
     "sql/aggregate/options.ts",
     "if (faults.isStored) return",
     "if (true) return",
@@ -66,21 +66,21 @@ export const tableMutants: readonly Mutant[] = [
   ),
   mutant(
     "a second run repeats its rows",
-    steps,
+    loads,
     "once/earlier_data.ts",
     "all.some(repeats)",
     "false",
   ),
   mutant(
     "a run skips its check while the server is away",
-    steps,
+    loads,
     "once/target_question.ts",
     "!hasCode(error, ...awayCodes)",
     "true",
   ),
   mutant(
     "a dropped table gets only the new rows",
-    steps,
+    loads,
     "once/earlier_data.ts",
     "hasData === false",
     "false",
@@ -94,14 +94,14 @@ export const tableMutants: readonly Mutant[] = [
   ),
   mutant(
     "a sequence stays behind the ids of blocks",
-    steps,
+    loads,
     "builtin/postgres/sink/copied_lines.ts",
     "movesForLines(columns, part)",
     "[]",
   ),
   mutant(
     "a sequence stays behind after a replace",
-    steps,
+    loads,
     "builtin/postgres/replace/drafts.ts",
     "moveSequences(sql, moves)",
     "moveSequences(sql, [])",
@@ -115,21 +115,21 @@ export const tableMutants: readonly Mutant[] = [
   ),
   mutant(
     "a null of JSON becomes NULL",
-    steps,
+    loads,
     "sql/rows.ts",
     "cells.setJsonNull(column, i)",
     "cells.setNull(column, i)",
   ),
   mutant(
     "the document of a cell becomes a string",
-    steps,
+    loads,
     "sql/table_keeper.ts",
     "rows.warnings.keys().some(isJsonColumn)",
     "false",
   ),
   mutant(
     "a name in capitals makes a second table",
-    steps,
+    loads,
     "command/copy/existing_target.ts",
     "withTable(plan, folded)",
     "copy",

@@ -1,7 +1,9 @@
 /** `ctl test` in its own process, with real functions. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { runInProcess } from "../../fixtures/process/in_process.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import type { Ended } from "../../fixtures/process/server_process.ts";
 
 /** No case may reach the server `API`, or ask for the variable. */
@@ -135,4 +137,61 @@ Deno.test("test refuses wrong cases with their lines, and a folder without cases
     "7: cases[0].fetch[0].url",
   ]);
   assertEquals((await test("")).code, 64);
+});
+
+/** Runs one case of three records through this transform. */
+async function testTransform(transform, given) {
+  using folder = new OnceFolder()
+    .pipeline({
+      read: { connector: { file: { path: "in.jsonl" } } },
+      model: transform,
+      write: { connector: { file: { path: "out.jsonl" } } },
+    });
+  const input = [1, 2, 3].map((id) => ({ key: `k${id}`, json: { id } }));
+  const cases = [{ name: "a", input, ...given }];
+  folder.write("p.test.yaml", JSON.stringify({ cases }));
+  return await runInProcess("conveyor", ["test"], { cwd: folder.path });
+}
+
+Deno.test("a case fails at a registered transform, until it states that records pass unchanged", async () => {
+  const sinks = { write: [1, 2, 3].map((id) => ({ json: { id } })) };
+  const { code, stdout } = await testTransform({ transform: "model" }, {
+    sinks,
+  });
+  assertEquals(code, 1);
+  assertMatch(stdout, /stage "model" needs a service .* under "transforms"/);
+  const transforms = { model: [{ outputs: [{}] }] };
+  const after = await testTransform({ transform: "model" }, {
+    sinks,
+    transforms,
+  });
+  assertEquals(after.code, 0, after.stdout + after.stderr);
+});
+
+Deno.test("a case states the outputs of a transform of any kind", async () => {
+  const model = [
+    {
+      when: { "json.id": 1 },
+      outputs: [{ json: "a" }, { text: "b", key: "" }],
+    },
+    { when: { "json.id": 2 }, error: "too dark" },
+    { outputs: [] },
+  ];
+  const expected = {
+    sinks: { write: [{ json: "a", key: "k1" }, { text: "b" }] },
+    dead_letters: [{ stage: "model", reason: "too dark", "json.id": 2 }],
+  };
+  for (
+    const stage of [
+      { transform: "model", config: { key: "${env:NOT_SET}" } },
+      { transform: { url: "${env:NOT_SET}" } },
+      { function: "export default () => null;" },
+    ]
+  ) {
+    const stated = (model) =>
+      testTransform(stage, { ...expected, transforms: { model } });
+    const { code, stdout, stderr } = await stated(model);
+    assertEquals(code, 0, stdout + stderr);
+    assertMatch((await stated(model.slice(0, 2))).stdout, /has no entry whose/);
+  }
 });

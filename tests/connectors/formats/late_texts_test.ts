@@ -1,17 +1,9 @@
-/** Goal: the changelog's steps for late texts and implied types work. Method: pipelines as the last release's manual has them. */
+/** Goal: a text far below the numbers of a column changes no earlier cell. Method: loads of files into SQLite. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { rowsXml, workbookOf } from "../../fixtures/formats/zips.ts";
 import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
-import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { chain, file } from "../../fixtures/releases/pipelines.ts";
-import {
-  lastRelease,
-  releaseMissing,
-  withVersions,
-} from "../../fixtures/releases/released_source.ts";
-import { ClusterRouter } from "../../fixtures/routers/cluster_router.ts";
-import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
+import { file } from "./sqlite_loads.ts";
 
 function conveyor({ path }: CopyFolder, line: string) {
   return runInProcess("conveyor", line.split(" "), { cwd: path });
@@ -21,7 +13,7 @@ const table = (path: string, more = {}) => ({
   connector: { sqlite: { path, table: "t", create: true, ...more } },
 });
 
-Deno.test("a late text respells no cell under once, and its steps work", async () => {
+Deno.test("a late text respells no cell under once, and the advised options work", async () => {
   const rows = "7,filler filler filler filler filler\n".repeat(30_000);
   const load = async (first: string, read: object, store: object) => {
     using folder = new CopyFolder()
@@ -48,6 +40,25 @@ Deno.test("a late text respells no cell under once, and its steps work", async (
   });
 });
 
+Deno.test("copy keeps the spelling of a column with a late text", async () => {
+  const rows = "7,filler filler filler filler filler\n".repeat(30_000);
+  using folder = new CopyFolder()
+    .write("t.csv", `code,note\n1.50,a\nNA,b\n${rows}A-7,c\n`);
+  const { code, stderr } = await conveyor(folder, "copy t.csv a.db");
+  assertEquals(code, 0, stderr);
+  assertEquals(
+    folder.rows("a.db", "select code, count(*) from t group by 1 order by 1"),
+    [["1.50", 1], ["7", 30_000], ["A-7", 1], ["NA", 1]],
+  );
+  assertEquals(
+    folder.rows(
+      "a.db",
+      "select name from sqlite_master where name like '%draft%'",
+    ),
+    [],
+  );
+});
+
 Deno.test("a sheet's numbers in text cells take a late text, as in CSV", async () => {
   const filler = Array(3_000).fill(["7", "filler ".repeat(30)]);
   const rows = [["code", "note"], ["12", "a"], ...filler, ["A-7", "c"]];
@@ -64,39 +75,3 @@ Deno.test("a sheet's numbers in text cells take a late text, as in CSV", async (
     [["12", 1], ["7", 3_000], ["A-7", 1]],
   );
 });
-
-Deno.test("an array in a file of JSON lines names the format", async () => {
-  using folder = new CopyFolder().write("t.jsonl", '[{"a":1},{"a":2}]\n');
-  for (const target of ["a.db", "a.csv", "a.parquet"]) {
-    const { stderr } = await conveyor(folder, `copy t.jsonl ${target}`);
-    assertMatch(stderr, /is an array.*format.*json/);
-  }
-  await conveyor(folder, "copy t.jsonl a.db --format json");
-  assertEquals(folder.rows("a.db", "select a from t"), [[1], [2]]);
-});
-
-testOrSkip(
-  await releaseMissing(lastRelease),
-  "cells go into a table only when all routers read them alike",
-  () =>
-    withVersions(lastRelease, async ({ released, present }) => {
-      await using cluster = await RouterCluster.start(2, released);
-      const { folder, nodes } = cluster;
-      const path = `${folder}/p.json`;
-      Deno.writeTextFileSync(`${folder}/t.csv`, "n\n1\n");
-      const stages = {
-        read: file({ path: `${folder}/t.csv` }),
-        store: table(`${folder}/a.db`),
-      };
-      Deno.writeTextFileSync(path, JSON.stringify(chain("p", stages)));
-      const said = [];
-      for (const node of nodes) {
-        assertEquals(await node.stop(), 0);
-        await cluster.restart([node], present);
-        const router = new ClusterRouter(cluster, [node.url]);
-        const { code, stderr } = await router.ctl("apply", "-f", path);
-        said.push(code ? stderr : "applied");
-      }
-      assertMatch(said.join(), /node \d must be updated.*applied$/s);
-    }),
-);

@@ -1,11 +1,8 @@
-/** Goal: functions get and give right changes, and the changelog's steps work. Method: `once` on a real server. */
+/** Goal: functions get and give right changes. Method: `once` on a real server. */
 import { DatabaseSync } from "node:sqlite";
 import { serveTransform } from "@conveyor/grpc/connector";
 import { assertEquals, assertMatch } from "@std/assert";
-import {
-  postgresMissing,
-  PostgresServer,
-} from "../../connectors/servers/postgres.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -19,10 +16,8 @@ class Shop extends OnceFolder {
   }
 
   /** Resolves with all that the command has printed. */
-  async ends(expected: number, ...words: string[]): Promise<string> {
-    const args = words.length > 0
-      ? words
-      : ["once", "p.yaml", "--data-dir", "state"];
+  async ends(expected: number): Promise<string> {
+    const args = ["once", "p.yaml", "--data-dir", "state"];
     const { code, stdout, stderr } = await runInProcess("conveyor", args, {
       cwd: this.path,
     });
@@ -107,7 +102,7 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
   const archive =
     "({ op, after }) => op !== 'delete' && after.state === 'paid'";
 
-  await t.step("a dropped delete with one reading needs no step", async () => {
+  await t.step("a dropped delete with one reading is followed", async () => {
     const cases = [
       [archive, "full", "1,2"],
       ["({ after }) => after?.state === 'paid'", "default", "2"],
@@ -129,7 +124,7 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
     }
   });
 
-  await t.step("one with two readings waits for the function", async () => {
+  await t.step("a delete with two readings waits", async () => {
     const keep =
       "({ op, after }) => op !== 'delete' && (after.state === undefined || after.state === 'paid')";
     const remove = "({ after }) => !after || after.state === 'paid'";
@@ -237,21 +232,5 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
       shop.query("select id, length(body) from public_notes"),
       "1 9000",
     );
-  });
-
-  await t.step("* needs a word about other schemas", async () => {
-    using shop = new Shop();
-    await sql.unsafe(
-      "create schema sales; create table sales.orders (id int); insert into sales.orders values (7)",
-    );
-    const copy = ["copy", url, "shop.db", "--tables"];
-    assertMatch(
-      await shop.ends(78, ...copy, "*"),
-      /"sales.orders".*--read 'exclude: \["sales.\*"\]'/,
-    );
-    await shop.ends(0, ...copy, "*", "--read", 'exclude: ["sales.*"]');
-    assertEquals(shop.query("select count(*) from archive"), "1");
-    await shop.ends(0, ...copy, "*.*", "--replace");
-    assertEquals(shop.query("select id from orders"), "7");
   });
 });

@@ -1,9 +1,8 @@
-/** The changelog's steps for errors and tokens. Only a caller that may see records gets the words of a service. */
+/** Goal: only a caller that may see records gets the words of a service. Method: real routers, with and without tokens. */
 import {
   assert,
   assertEquals,
   assertMatch,
-  assertRejects,
   assertStringIncludes,
 } from "@std/assert";
 import {
@@ -17,24 +16,24 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { configureLog } from "../../../lib/base/log.ts";
-import { ownerKey } from "../../../lib/base/metadata_keys.ts";
-import { Channel } from "../../../lib/net/channel.ts";
-import { onlyItem } from "../../../lib/net/only_item.ts";
+import { configureLog } from "../../lib/base/log.ts";
+import { ownerKey } from "../../lib/base/metadata_keys.ts";
+import { Channel } from "../../lib/net/channel.ts";
+import { onlyItem } from "../../lib/net/only_item.ts";
 import {
   adminService,
   sidecarDataService,
   traceService,
-} from "../../../proto/services.ts";
-import { tokenOf, tokensFor } from "../../fixtures/net/role_tokens.ts";
-import { pipelineThrough } from "../../fixtures/net/team_tokens.ts";
-import { ctl } from "../../fixtures/process/ctl.ts";
-import { inFolder } from "../../fixtures/process/in_folder.ts";
-import { TextLineStream } from "../../fixtures/process/text_lines.ts";
-import { ownerHeaders } from "../../fixtures/routers/dashboard_login.ts";
-import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
-import { numbers, RouterSetup } from "../../fixtures/routers/router_setup.ts";
-import { until } from "../../fixtures/time/until.ts";
+} from "../../proto/services.ts";
+import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
+import { pipelineThrough } from "../fixtures/net/team_tokens.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { TextLineStream } from "../fixtures/process/text_lines.ts";
+import { ownerHeaders } from "../fixtures/routers/dashboard_login.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { numbers, RouterSetup } from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 configureLog({ level: "ERROR" });
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
@@ -284,29 +283,5 @@ Deno.test(
       if (reason) return assertStringIncludes(reason, "timeout in group");
     }
     throw new Error("The page has shown no trouble");
-  },
-);
-
-Deno.test(
-  "the records of a source without a pipeline arrive once it has one",
-  unchecked,
-  async () => {
-    const got: bigint[] = [];
-    await using sink = await serveSink(
-      ({ id }) => void got.push(id!.sequenceNumber),
-      { address: "127.0.0.1:0", signals: false },
-    );
-    await using setup = await RouterSetup.start();
-    const run = (...args: string[]) => ctl([...args, "--router", setup.url]);
-    const isAdvised = async () =>
-      /source "pay".*Create its pipeline/s.test((await run("problems")).stdout);
-    const source = await setup.source("pay");
-    await assertRejects(() => source.pushAll(numbers(2)));
-    await until(isAdvised);
-    await Deno.writeTextFile(`${setup.dataDir}/pay.yaml`, payFile(sink.url));
-    await run("apply", "-f", `${setup.dataDir}/pay.yaml`);
-    await source.pushAll(numbers(2));
-    assertEquals(got, [1n, 2n]);
-    await until(async () => !await isAdvised());
   },
 );

@@ -1,11 +1,8 @@
-/** Goal: tables lose no rows or values in silence, and the changelog's steps work. Method: `once` and a router on a real server. */
+/** Goal: tables lose no rows or values in silence. Method: `once` and a router on a real server. */
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
-import {
-  postgresMissing,
-  PostgresServer,
-} from "../../connectors/servers/postgres.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -233,6 +230,22 @@ testOrSkip(postgresMissing, "rows of databases", async (t) => {
       (await sql`select from copied where id = 5`.catch(() => [])).length > 0
     );
   });
+});
+
+testOrSkip(postgresMissing, "* needs a word about other schemas", async () => {
+  await using server = await PostgresServer.start();
+  using shop = new Shop();
+  await server.sql.unsafe(`create table archive as select 1 as id;
+    create schema sales; create table sales.orders as select 7 as id`);
+  const copy = `copy ${server.url} shop.db --tables`;
+  assertMatch(
+    await shop.ends(78, `${copy} *`),
+    /"sales.orders".*--read 'exclude: \["sales.\*"\]'/,
+  );
+  await shop.ends(0, `${copy} * --read {"exclude":["sales.*"]}`);
+  assertEquals(shop.query("select count(*) from archive"), "1");
+  await shop.ends(0, `${copy} *.* --replace`);
+  assertEquals(shop.query("select id from orders"), "7");
 });
 
 Deno.test("once refuses a dropped table after a killed first run", async () => {

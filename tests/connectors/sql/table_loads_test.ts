@@ -1,11 +1,8 @@
-/** Goal: the changelog's steps for tables work. Method: each runs on a program as the manual of 0.1.3 shows it. */
+/** Goal: a load changes or repeats no value in silence, and its advice works. Method: `once` and `copy` on real databases. */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import { blockStepBytesMin } from "../../../lib/sql/limits.ts";
-import {
-  postgresMissing,
-  PostgresServer,
-} from "../../connectors/servers/postgres.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
@@ -102,7 +99,7 @@ Deno.test("a dropped table gets all rows again, or only the new ones", async () 
   assertEquals(shop.query("select id from t"), "4");
 });
 
-testOrSkip(postgresMissing, "the steps for PostgreSQL", async (t) => {
+testOrSkip(postgresMissing, "loads into PostgreSQL", async (t) => {
   await using server = await PostgresServer.start();
   using shop = new Shop();
   const { sql, url } = server;

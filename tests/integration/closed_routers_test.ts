@@ -1,17 +1,17 @@
 /**
- * Goal: the changelog's steps bring a cluster of the last release to this version under load, and the manual's steps then
- * close it. Method: three routers with the flags of that release's manual, each in a network namespace.
+ * Goal: the manual's steps close a cluster, and operators still reach it. Method: routers and their clients, each in a
+ * network namespace.
  */
-import { assertEquals, assertStringIncludes } from "@std/assert";
-import { root } from "../../fixtures/manual/manual_blocks.ts";
-import { Machines, machinesMissing } from "../../fixtures/net/machines.ts";
-import { NumbersLoad, numbersPeer } from "../../fixtures/net/numbers_load.ts";
-import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { root } from "../fixtures/manual/manual_blocks.ts";
 import {
-  lastRelease,
-  packageOf,
-} from "../../fixtures/releases/released_source.ts";
-import { until } from "../../fixtures/time/until.ts";
+  denoRun,
+  Machines,
+  machinesMissing,
+} from "../fixtures/net/machines.ts";
+import { NumbersLoad, numbersPeer } from "../fixtures/net/numbers_load.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const addresses = [1, 2, 3].map((number) => `10.0.0.${number}`);
 const urls = (scheme: string) =>
@@ -35,24 +35,21 @@ const clusters = {
   "an open cluster": {
     members: founders,
     tokens: "",
-    step: "--tokens disabled --tls disabled",
+    waiver: "--tokens disabled --tls disabled",
   },
   "a cluster with tokens": {
     members: peers,
     tokens:
       "--tokens-file ../10.0.0.9/tokens --node-token-file ../10.0.0.9/node.token",
-    step: "--tls disabled",
+    waiver: "--tls disabled",
   },
 };
 
-for (const [name, { members, tokens, step }] of Object.entries(clusters)) {
+for (const [name, { members, tokens, waiver }] of Object.entries(clusters)) {
   testOrSkip(
     machinesMissing,
-    `${name} is updated under load, and gets TLS with one stop`,
+    `${name} gets TLS with one stop`,
     async () => {
-      const released = `deno run -A --quiet ${await packageOf(
-        lastRelease,
-      )}server.ts`;
       await using machines = await Machines.start();
       const [own, ...hosts] = await Array.fromAsync(
         [9, 1, 2, 3],
@@ -63,15 +60,14 @@ for (const [name, { members, tokens, step }] of Object.entries(clusters)) {
         conveyor token create $role --role $role --tokens-file tokens > $role.token; done`);
       }
       const operator = tokens && "--bearer-token $(cat operator.token)";
-      const flagsOf = (host) =>
-        `${members(host.address)} ${tokens} --connector-hosts 10.0.0.9`;
-      const start = (host, program: string, more = "") =>
+      const start = (host, more = "") =>
         host.start(
-          `${program} ${flagsOf(host)} ${more}`,
+          `conveyor serve ${members(host.address)} ${tokens} \
+          --connector-hosts 10.0.0.9 ${more}`,
           "The router is ready",
         );
       const routers = await Promise.all(
-        hosts.map((host) => start(host, released)),
+        hosts.map((host) => start(host, waiver)),
       );
       const sink = await own.start(`${numbersPeer} sink`, "ready");
       own.write("numbers.yaml", pipeline);
@@ -84,19 +80,7 @@ for (const [name, { members, tokens, step }] of Object.entries(clusters)) {
         own,
         `${urls("http")} 1 ${tokens && "source.token"}`,
       );
-
-      for (const [at, host] of hosts.entries()) {
-        assertEquals((await routers[at].end("SIGTERM")).code, 0);
-        if (at === 0) {
-          const { code, stderr } = await host.run(
-            `conveyor serve ${flagsOf(host)}`,
-          );
-          assertEquals(code, 64);
-          assertStringIncludes(stderr, `set ${step} instead`);
-        }
-        routers[at] = await start(host, "conveyor serve", step);
-        await load.moves();
-      }
+      await load.moves();
 
       await own.output(`conveyor access init
       ${
@@ -109,7 +93,7 @@ for (const [name, { members, tokens, step }] of Object.entries(clusters)) {
       }; do cp -r access/routers ../$host/access; done`);
       await load.finish(sink.output);
       await Promise.all(routers.map((router) => router.end("SIGTERM")));
-      await Promise.all(hosts.map((host) => start(host, "conveyor serve")));
+      await Promise.all(hosts.map((host) => start(host)));
       const closed = await NumbersLoad.start(
         own,
         `${urls("https")} 1000000 source.token access/operator/ca.pem`,
@@ -155,47 +139,42 @@ testOrSkip(
 
 testOrSkip(
   machinesMissing,
-  "a sidecar with only its own token, and a service without an address, work after their steps",
+  "the HTTP port has the router's certificate",
   async () => {
     await using machines = await Machines.start();
-    const [router, pod, own] = await Array.fromAsync(
-      [1, 2, 9],
-      (number) => machines.add(number),
-    );
-    await own.output(`for role in operator sidecar source; do
-      conveyor token create $role --role $role --tokens-file tokens > $role.token; done`);
-    const tokens = "--tokens-file ../10.0.0.9/tokens";
-    await router.start(
-      `conveyor serve ${tokens} --tls disabled --connector-hosts 10.0.0.9`,
+    const [router, own] = [await machines.add(1), await machines.add(9)];
+    await own.output("conveyor access init --host 10.0.0.1");
+    const files = "../10.0.0.9/access/routers";
+    const job = await router.start(
+      `conveyor serve --tokens-file ${files}/tokens --node-token-file ${files}/token \
+      --tls-cert ${files}/cert.pem --tls-key ${files}/key.pem --tls-ca ${files}/ca.pem`,
       "The router is ready",
     );
-    const service = (options: string) =>
-      own.start(
-        `deno eval --config ${root}deno.json 'import { serveSink } from "${root}lib/connector/connector.ts";
-          await serveSink(({ text }) => console.log("stored", text), { ${options} }); console.log("ready")'`,
-        "ready",
+    const visit = (link: string) =>
+      own.run(
+        `${denoRun} --cert access/operator/ca.pem ${root}tests/fixtures/net/dashboard_visit.ts ${link}`,
       );
-    const before = await service("");
-    assertEquals(await own.listeners(), ["127.0.0.1:50051", "[::1]:50051"]);
-    await before.end("SIGKILL");
-    const sink = await service('address: "0.0.0.0:50051"');
-    own.write("numbers.yaml", pipeline.replace("50061", "50051"));
-    await own.output(
-      "conveyor apply -f numbers.yaml --router 10.0.0.1:50051 --bearer-token $(cat operator.token)",
+    const link = await own.output(
+      "conveyor dashboard --router https://10.0.0.1:50051",
     );
+    assertMatch(link, /^https:\/\/10\.0\.0\.1:9464\/login/);
+    const { stdout, stderr } = await visit(`'${link.trim()}'`);
+    assertEquals(stdout.trim().split("\n"), [
+      "plain: no answer",
+      "metrics: 200",
+      "cookie: Secure",
+      "page: 200",
+      "logout: 200",
+      "page: 401",
+    ], stderr);
 
-    const sidecar =
-      "conveyor sidecar --sidecar-id pod --node-token-file ../10.0.0.9/sidecar.token --tls disabled";
-    const env = {
-      CLUSTER_ENDPOINT: "10.0.0.1:50051",
-      LOCAL_SERVICES: "numbers=source",
-      POD_IP: pod.address,
-    };
-    assertEquals((await pod.run(sidecar, env)).code, 64);
-    await pod.start(`${sidecar} ${tokens}`, " is ready", env);
-    const push = "echo 17 | conveyor push numbers --router 10.0.0.2:9091";
-    assertEquals((await own.run(push)).code, 77);
-    await own.output(`${push} --bearer-token $(cat source.token)`);
-    await until(() => sink.output().includes("stored 17"));
+    await own.output("conveyor access renew --host 10.0.0.1,renewed.test");
+    const names = `deno eval 'import { connect } from "node:tls";
+    const socket = connect({ host: "10.0.0.1", port: 9464, rejectUnauthorized: false }, () => {
+      console.log(socket.getPeerCertificate().subjectaltname); Deno.exit(); })'`;
+    await until(async () =>
+      (await own.run(names)).stdout.includes("renewed.test")
+    );
+    assertEquals((await job.end("SIGTERM")).code, 0);
   },
 );
