@@ -160,11 +160,6 @@ export function shortName(sql: string): string {
   return sql.replace("character varying", "varchar");
 }
 
-/** The size that a type has if its name gives none. */
-export function defaultSize(sql: string): number {
-  return sql.endsWith(" time zone") ? 6 : Infinity;
-}
-
 /** True if the text has the form of a type's name, so that it is safe in a statement. */
 export function isTypeName(sql: string): boolean {
   return typeForm.test(sql);

@@ -1,6 +1,12 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds a type of PostgreSQL or MySQL for a column that has rows from before and after a migration. */
-import { defaultSize, shortName } from "../../table/postgres_types.ts";
+import { columnHolds } from "../../table/column_changes.ts";
+import { innermost, isSameType } from "../../table/data_type.ts";
+import {
+  shortName,
+  typeNamed,
+  withoutSize,
+} from "../../table/postgres_types.ts";
 
 const integerDigits: Readonly<Record<string, number>> = {
   tinyint: 3,
@@ -30,32 +36,48 @@ const exactFor: Readonly<Record<string, readonly string[]>> = {
 
 /** The type that holds the values of both. Undefined if only the values can show that. */
 export function commonType(found: string, wanted: string): string | undefined {
+  if (storesAsText(found, wanted)) return found;
+  if (holds(wanted, found)) return wanted;
+  if (holds(found, wanted)) return found;
   const old = partsOf(found);
   const now = partsOf(wanted);
-  if (found === "json" && wanted === "jsonb") return found;
-  if (
-    /^(long|medium)?text$/.test(old.name) &&
-    /^varchar$| varying$/.test(now.name)
-  ) return found;
-  if (old.rest !== now.rest) return undefined;
-  if (old.name in integerDigits && now.name in integerDigits) {
-    return old.digits > now.digits ? found : wanted;
+  if (!old.isNumber || !now.isNumber || old.rest !== now.rest) return undefined;
+  const scale = Math.max(old.scale, now.scale);
+  const size = Math.max(old.digits, now.digits) + scale;
+  return `${(now.isDecimal ? now : old).name}(${size},${scale})${now.rest}`;
+}
+
+/** True if the column keeps the text of each new value, so it can stay as it is. */
+function storesAsText(found: string, wanted: string): boolean {
+  if (found === "json") return wanted === "jsonb";
+  return /^(long|medium)?text( |$)/.test(found) &&
+    /^varchar$| varying$/.test(partsOf(wanted).name);
+}
+
+/** The model decides, as it does for a mirror. It lacks MySQL's own types, such as `mediumint`, so their sizes decide. */
+function holds(wide: string, narrow: string): boolean {
+  if (isInModel(wide) && isInModel(narrow)) {
+    return columnHolds(wide, narrow) || addsDefaultSize(wide, narrow);
   }
-  if (old.isNumber && now.isNumber) {
-    if (now.digits >= old.digits && now.scale >= old.scale && now.isDecimal) {
-      return wanted;
-    }
-    if (old.digits >= now.digits && old.scale >= now.scale && old.isDecimal) {
-      return found;
-    }
-    const scale = Math.max(old.scale, now.scale);
-    const size = Math.max(old.digits, now.digits) + scale;
-    return `${(now.isDecimal ? now : old).name}(${size},${scale})${now.rest}`;
+  const outer = partsOf(wide);
+  const inner = partsOf(narrow);
+  if (outer.rest !== inner.rest) return false;
+  if (outer.isNumber && inner.isNumber) {
+    return outer.digits >= inner.digits && outer.scale >= inner.scale &&
+      (outer.isDecimal || !inner.isDecimal);
   }
-  if (old.name === now.name && isFinite(old.size + now.size)) {
-    return old.size > now.size ? found : wanted;
-  }
-  return undefined;
+  return outer.name === inner.name && isFinite(outer.size) &&
+    outer.size >= inner.size;
+}
+
+/** True for `timestamp(6)` beside `timestamp`, and for MariaDB's `bigint(20)` beside `bigint`. */
+function addsDefaultSize(sized: string, plain: string): boolean {
+  return withoutSize(sized) === plain &&
+    isSameType(typeNamed(sized), typeNamed(plain));
+}
+
+function isInModel(type: string): boolean {
+  return innermost(typeNamed(type)).kind !== "other";
 }
 
 /** False if a column of the type `found` stores each value of `wanted` as it is, or refuses it. */
@@ -115,7 +137,7 @@ function partsOf(type: string) {
   const [, name = "", sizeText, scaleText, rest] =
     /^(\w+(?: varying)?)(?:\((\d+)(?:,(\d+))?\))?(.*)$/s
       .exec(type.toLowerCase().replace(/ character set \w+/, "")) ?? [];
-  const size = Number(sizeText ?? defaultSize(type));
+  const size = Number(sizeText ?? Infinity);
   const isDecimal = name === "numeric" || name === "decimal";
   const isUnbound = isDecimal && !sizeText;
   const scale = isUnbound ? Infinity : Number(scaleText ?? 0);

@@ -4,6 +4,7 @@ import {
   commonType,
   valueTestOf,
 } from "../../../../lib/sql/upkeep/common_type.ts";
+import { columnHolds } from "../../../../lib/table/column_changes.ts";
 
 Deno.test("commonType() holds the values of both types", () => {
   for (
@@ -21,6 +22,32 @@ Deno.test("commonType() holds the values of both types", () => {
     assertEquals(commonType(one, other), common);
     assertEquals(commonType(other, one), common);
   }
+});
+
+Deno.test("commonType() takes the type that a mirror takes", () => {
+  for (
+    const [narrow, wide] of [
+      ["real", "double precision"],
+      ["real[]", "double precision[]"],
+      ["character varying(5)", "character varying"],
+      ["character varying(5)", "text"],
+      ["character varying(5)[]", "text[]"],
+      ["bigint", "numeric(19,0)"],
+      ["numeric(5,-2)", "numeric"],
+    ] as const
+  ) {
+    assertEquals(columnHolds(wide, narrow), true);
+    assertEquals(commonType(narrow, wide), wide);
+    assertEquals(commonType(wide, narrow), wide);
+  }
+  assertEquals(commonType("text[]", "character varying(5)"), undefined);
+});
+
+Deno.test("commonType() keeps json, and follows a size that changes nothing", () => {
+  assertEquals(commonType("json", "jsonb"), "json");
+  assertEquals(commonType("jsonb", "json"), undefined);
+  assertEquals(commonType("bigint", "bigint(20)"), "bigint(20)");
+  assertEquals(commonType("character varying", "text"), "text");
 });
 
 Deno.test("canChangeValues() tells a type that rounds from one that refuses", () => {
