@@ -248,7 +248,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/mirror/verify_digests",
   edits: [{
     file: "lib/builtin/postgres/mirror/inspector.ts",
-    from: " || key.some((it) => !it.isRequired)",
+    from: " || key.some((it) => !it.isNotNull)",
     to: "",
   }],
 }, {

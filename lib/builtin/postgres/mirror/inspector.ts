@@ -124,7 +124,7 @@ function digestedTable(
   });
   const key = parts.map(({ column }) => columnOf(target, column!)!);
   // The pages would skip a row whose key has NULL.
-  if (!hasEqualTypes || key.some((it) => !it.isRequired)) return undefined;
+  if (!hasEqualTypes || key.some((it) => !it.isNotNull)) return undefined;
   return {
     from: `${alone(target)} t`,
     order: key.map(({ name, plainType }) => ({ name, type: plainType })),

@@ -168,7 +168,7 @@ export function planRules(
       ...excluded.map(({ name }) => usableName(name, options)),
     ]
       .filter((name) =>
-        found?.columns.some((it) => it.name === name && it.isRequired)
+        found?.columns.some((it) => it.name === name && it.isNotNull)
       ),
     state: {
       ...withTypes(state, { columns }, found, details),

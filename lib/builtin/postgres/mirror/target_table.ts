@@ -2,6 +2,7 @@
 import type postgres from "postgres";
 import type { TableName } from "../../../connector/contract.ts";
 import { lockTimeoutOf, type Queries, textParameter } from "../database.ts";
+import { type ColumnWith, describeColumns } from "../table_columns.ts";
 import { readoptionSql } from "./application_settings.ts";
 import type { TableState } from "./table_state.ts";
 
@@ -34,26 +35,23 @@ export interface ReplicaTrigger {
   readonly on: string;
 }
 
-export interface TargetColumn {
-  readonly name: string;
-  readonly type: string;
-  /** The type without its domains and sizes. A cast to a size would cut a value without an error. */
-  readonly plainType: string;
-  /** The type without its domains. */
-  readonly baseType: string;
-  /** Empty unless the type is an enum. */
-  readonly labels: readonly string[];
-  readonly comment: string | null;
-  readonly isDomain: boolean;
-  readonly isRequired: boolean;
-  /** True if its collation takes different texts as equal. */
-  readonly isLoose: boolean;
-  readonly isGenerated: boolean;
-  readonly isIdentity: boolean;
-  readonly isAlwaysIdentity: boolean;
-  /** True if its identity or its default takes the numbers of a sequence. */
-  readonly hasSequence: boolean;
-}
+const columnFacts = [
+  "name",
+  "comment",
+  "type",
+  "plainType",
+  "baseType",
+  "labels",
+  "isDomain",
+  "isNotNull",
+  "isLoose",
+  "isGenerated",
+  "isIdentity",
+  "isAlwaysIdentity",
+  "hasSequence",
+] as const;
+
+export type TargetColumn = ColumnWith<typeof columnFacts>;
 
 export interface UniqueKey {
   /** The name of the index, and of its constraint. */
@@ -136,27 +134,7 @@ export const targetTableSql = `
     )) as "replicaTriggers",
     exists(select from pg_index where indrelid = any(family) and num_nonnulls(indexprs, indpred) > 0) or
       exists(select from pg_attribute where attrelid = c.oid and attgenerated <> '') as "hasExpressions",
-    to_json(array(
-      select json_build_object(
-        'name', attname, 'type', format_type(atttypid, atttypmod),
-        'plainType', format_type(plain, -1), 'isDomain', plain <> atttypid,
-        'baseType', format_type(plain, size), 'comment', col_description(attrelid, attnum),
-        'labels', array(select enumlabel from pg_enum where enumtypid = plain),
-        'isLoose', attcollation in (select oid from pg_collation where not collisdeterministic),
-        'isRequired', attnotnull, 'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
-        'isAlwaysIdentity', attidentity = 'a',
-        'hasSequence', attidentity <> '' or atthasdef and exists(
-          select from pg_attrdef d join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
-          join pg_sequence on seqrelid = refobjid where adrelid = attrelid and adnum = attnum))
-      from pg_attribute, lateral (
-        with recursive bases(plain, size, depth) as (
-          select atttypid, atttypmod, 0
-          union all select typbasetype, typtypmod, depth + 1 from bases, pg_type t
-          where t.oid = plain and typtype = 'd'
-        ) select plain, size from bases order by depth desc limit 1
-      ) base
-      where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum
-    )) as columns,
+    ${describeColumns("c.oid", columnFacts)} as columns,
     (select ${typeSumSql} from pg_attribute where attrelid = c.oid and attnum > 0)::float8 as "typeSum",
     to_json(array(
       select json_build_object(

@@ -2,7 +2,7 @@
 import { keyMark } from "../../../sql/definitions/rules.ts";
 import type { Reference } from "../../../sql/replace/swap_steps.ts";
 import { type Sql, textParameter } from "../database.ts";
-import { type ColumnSequence, sequenceSql } from "../sink/sequences.ts";
+import { type ColumnWith, describeColumns } from "../table_columns.ts";
 
 export interface Relation {
   /** Quoted for SQL. */
@@ -24,19 +24,25 @@ export interface Relation {
   readonly references: readonly Reference[];
 }
 
-export interface RelationColumn {
-  readonly name: string;
-  readonly type: string;
-  /** Quoted for SQL, or `NULL`. */
-  readonly comment: string;
-  readonly isComputed: boolean;
-  /** True if each new row gets another value by default, as from a sequence, and NULL is no value. */
-  readonly isAutomatic: boolean;
-  readonly isAlwaysIdentity: boolean;
-  readonly sequence: ColumnSequence | null;
-  readonly isInView: boolean;
-  /** Describes an object that needs the type of the column. A plain index or key takes any type. */
-  readonly user: string | null;
+const columnFacts = [
+  "name",
+  "type",
+  "commentSql",
+  "isNotNull",
+  "isGenerated",
+  "isIdentity",
+  "isAlwaysIdentity",
+  "hasVolatileDefault",
+  "sequence",
+  "isInView",
+  "user",
+] as const;
+
+export type RelationColumn = ColumnWith<typeof columnFacts>;
+
+/** True if each new row gets another value by default, as from a sequence, and NULL is no value. */
+export function isAutomatic(column: RelationColumn): boolean {
+  return column.isIdentity || column.isNotNull && column.hasVolatileDefault;
 }
 
 export interface UniqueIndex {
@@ -64,30 +70,7 @@ const relationSql = `
     exists(select from pg_trigger where tgrelid in (table tree) and not tgisinternal) as "hasAnyTrigger",
     exists(table before_insert) or relkind = 'p' or exists(
       select from pg_index where indrelid = c.oid and indisexclusion) as "hidesConflicts",
-    to_json(array(
-      select json_build_object(
-        'name', attname,
-        'type', format_type(atttypid, atttypmod),
-        'comment', quote_nullable(col_description(c.oid, attnum)),
-        'isComputed', attgenerated <> '',
-        'isAutomatic', attidentity <> '' or attnotnull and exists(
-          select from pg_attrdef, regexp_matches(adbin::text, ':funcid ([0-9]+)', 'g') called, pg_proc p
-          where adrelid = c.oid and adnum = attnum and p.oid = called[1]::oid and provolatile = 'v'),
-        'isAlwaysIdentity', attidentity = 'a',
-        'sequence', ${sequenceSql},
-        'user', (
-          select min(pg_describe_object(classid, objid, objsubid)) from pg_depend
-          where refclassid = 'pg_class'::regclass and refobjid = c.oid and refobjsubid = attnum
-            and (classid, objid) not in (
-              select tableoid, oid from pg_constraint where conrelid = c.oid and contype in ('p', 'u', 'n')
-              union all select 'pg_class'::regclass, indexrelid from pg_index
-              where indrelid = c.oid and indexprs is null and indpred is null
-                and not exists(select from pg_opclass o where o.oid = any(indclass) and not opcdefault))),
-        'isInView', exists(
-          select from pg_depend
-          where classid = 'pg_rewrite'::regclass and refobjid = c.oid and refobjsubid = attnum))
-      from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum
-    )) as columns,
+    ${describeColumns("c.oid", columnFacts)} as columns,
     to_json(array(
       select json_build_object(
         'sql', pg_get_indexdef(indexrelid),

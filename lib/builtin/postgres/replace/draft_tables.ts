@@ -23,6 +23,7 @@ import { postgresLockTimeoutMs } from "../limits.ts";
 import { declaredTypes } from "../sink/declared_types.ts";
 import {
   draftsIn,
+  isAutomatic,
   locate,
   type Location,
   readRelation,
@@ -127,7 +128,7 @@ export async function makeDrafts(
     const draft = drafts[n]!, { options, schema, prefix, bareName } = draft;
     const given = options.copied?.definition.columns.map(({ name }) => name);
     draft.showsOrder = !!table && (table.hasAnyTrigger ||
-      table.columns.some((it) => it.isAutomatic && !given?.includes(it.name)));
+      table.columns.some((it) => isAutomatic(it) && !given?.includes(it.name)));
     const untyped: string[] = [];
     const own = table && options.infer_types ? ownColumns(table) : [];
     draft.formerTypes.add(
@@ -137,9 +138,12 @@ export async function makeDrafts(
       if (reason) draft.formerTypes.fixed.set(name, reason);
       else untyped.push(name);
     }
+    const free = table?.isOwned
+      ? table.columns.filter((it) => !it.isInView)
+      : [];
     const followed = await changedAtSource(
       options.copied,
-      table?.isOwned ? table.columns.filter((it) => !it.isInView) : [],
+      free.map(({ name, commentSql }) => ({ name, comment: commentSql })),
       (definition) => declaredTypes(sql, definition),
     );
     for (const each of followed) {

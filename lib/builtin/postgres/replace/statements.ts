@@ -5,7 +5,12 @@ import { identifier } from "../../../sql/clauses.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import type { ChosenType } from "../../../sql/table.ts";
 import { chosenIn, commentOf } from "../sink/column_types.ts";
-import type { Relation, RelationColumn, UniqueIndex } from "./catalog.ts";
+import {
+  isAutomatic,
+  type Relation,
+  type RelationColumn,
+  type UniqueIndex,
+} from "./catalog.ts";
 
 const indexHead =
   /^CREATE UNIQUE INDEX (?:"[^"]*"|[^ "])+ ON (?:ONLY )?(?:"[^"]*"|[^ "])+/;
@@ -32,9 +37,9 @@ export function ownColumns(
 }
 
 export function chosenOf(
-  { comment, type }: RelationColumn,
+  { commentSql, type }: RelationColumn,
 ): ChosenType | undefined {
-  return chosenIn(comment.slice(1, -1), type);
+  return chosenIn(commentSql.slice(1, -1), type);
 }
 
 /**
@@ -49,11 +54,11 @@ export function draftStatements(
   untyped: readonly string[],
 ): readonly string[] {
   const draft = `${schema}.${bareName}`;
-  const automatic = columns.filter(({ isAutomatic }) => isAutomatic);
+  const automatic = columns.filter(isAutomatic);
   // A trigger can still mend a row, so only the table can judge it.
   const changes = [
     ...untyped.map((name) => `alter ${identifier(name)} type text using null`),
-    ...columns.filter((it) => hasTrigger || it.isAutomatic || it.isComputed)
+    ...columns.filter((it) => hasTrigger || isAutomatic(it) || it.isGenerated)
       .map(({ name }) => `alter ${identifier(name)} drop not null`),
     ...automatic.map(({ name }) => `alter ${identifier(name)} drop default`),
     ...(hasTrigger ? checks : [])
@@ -93,8 +98,11 @@ export function draftedTable(
     { columns }: Relation,
     test: (column: RelationColumn) => boolean,
   ) => columns.filter(test).map(({ name }) => name);
-  const columns = namesOf(draft, ({ isComputed }) => !isComputed);
-  const untyped = namesOf(draft, ({ comment }) => comment === noTypeComment);
+  const columns = namesOf(draft, ({ isGenerated }) => !isGenerated);
+  const untyped = namesOf(
+    draft,
+    ({ commentSql }) => commentSql === noTypeComment,
+  );
   const blank = new Map(
     table.columns.filter(({ name, type }) =>
       type !== "text" && untyped.includes(name)
@@ -115,7 +123,7 @@ export function draftedTable(
     ),
     blank,
     isNew,
-    automatic: namesOf(table, ({ isAutomatic }) => isAutomatic)
+    automatic: namesOf(table, isAutomatic)
       .filter((name) => columns.includes(name)),
     fixed: namesOf(table, ({ isAlwaysIdentity }) => isAlwaysIdentity),
     keys: table.indexes.filter(({ isPlain }) => isPlain)
@@ -131,11 +139,11 @@ export function draftedTable(
 /** The sink changes only a column that it has marked with a comment. */
 function changesOf(
   { name: table, columns }: Relation,
-  { name, type, comment }: RelationColumn,
+  { name, type, commentSql }: RelationColumn,
   create: boolean,
 ): readonly string[] {
   const before = columns.find((each) => each.name === name);
-  const isOwn = before ? before.comment.startsWith("'Conveyor ") : create;
+  const isOwn = before ? before.commentSql.startsWith("'Conveyor ") : create;
   if (!isOwn) return [];
   const column = identifier(name);
   // A plain cast can spare the rewrite, which `freezes` relies on.
@@ -147,8 +155,8 @@ function changesOf(
     }`;
   return [
     ...change ? [`alter table ${table} ${change}`] : [],
-    ...comment !== before?.comment
-      ? [`comment on column ${table}.${column} is ${comment}`]
+    ...commentSql !== before?.commentSql
+      ? [`comment on column ${table}.${column} is ${commentSql}`]
       : [],
   ];
 }

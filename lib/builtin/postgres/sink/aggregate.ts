@@ -26,6 +26,7 @@ import { rowFault, type Sql, textParameter, writeFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { joinDatabase, type PooledClient } from "../pool.ts";
 import { locate } from "../replace/catalog.ts";
+import { type ColumnWith, describeColumns } from "../table_columns.ts";
 import { lockSql } from "./created_table.ts";
 import { requirePrimary } from "./rights.ts";
 
@@ -53,18 +54,16 @@ const dialect: Dialect = {
   createTable: tableThenIndex,
 };
 
-/** The types have no length, because a cast would cut a text that an assignment refuses. */
+/** `castType` has no length, because a cast would cut a text that an assignment refuses. */
+const columnFacts = ["name", "castType", "isRequired", "isKey"] as const;
+
+interface Entry extends Pick<Found, "hasLedger" | "hasHeads"> {
+  readonly columns: readonly ColumnWith<typeof columnFacts>[];
+}
+
 const foundSql = `
   select to_regclass($2) is not null as "hasLedger", to_regclass($3) is not null as "hasHeads",
-    to_json(array(
-      select json_build_object(
-        'name', attname,
-        'type', format_type(coalesce(nullif(typbasetype, 0), atttypid), -1),
-        'isRequired', attnotnull and not atthasdef and attidentity = '',
-        'isKey', exists(select from pg_index where indrelid = attrelid and indisunique and indimmediate
-          and indpred is null and indnkeyatts = 1 and indkey[0] = attnum))
-      from pg_attribute join pg_type on pg_type.oid = atttypid
-      where attrelid = to_regclass($1) and attnum > 0 and not attisdropped)) as columns`;
+    ${describeColumns("to_regclass($1)", columnFacts)} as columns`;
 
 /**
  * Other routers wait for the head, so the server must end the transaction of a router that has stopped.
@@ -99,12 +98,16 @@ function storeOn({ sql }: PooledClient, options: SinkOptions): Store {
       if (schema === null) throw tableMisfit(options, "it needs a schema");
       const inSchema = (it: string) => [schema, it].map(identifier).join(".");
       const tables = tablesOf(name, inSchema);
-      const [found] = await sql.unsafe<Found[]>(
+      const [found] = await sql.unsafe<Entry[]>(
         foundSql,
         [tables.totals, tables.ledger, tables.heads]
           .map((name) => textParameter(sql, name)),
       );
-      return { ...found!, tables };
+      const columns = found!.columns.map((it) => ({
+        ...it,
+        type: it.castType,
+      }));
+      return { ...found!, columns, tables };
     },
     query: <Row>(text: string) => sql.unsafe<(Row & object)[]>(text),
     async requireRights({ ledger, heads }, lacksTables) {

@@ -70,8 +70,8 @@ export class LineCopy implements LineWriter<PostgresColumn> {
       source.columns.every(({ own, types }) => own && !types?.length);
   }
 
-  readonly typeOf = ({ baseType }: PostgresColumn): DataType =>
-    typeNamed(baseType);
+  readonly typeOf = ({ valueType }: PostgresColumn): DataType =>
+    typeNamed(valueType);
 
   /** With `on_conflict`, a COPY is a guess. If it fails, it has used up numbers of sequences. */
   reads(lines: Lines<PostgresColumn>): boolean {

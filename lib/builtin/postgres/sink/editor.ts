@@ -26,6 +26,7 @@ import type { DefinedColumn } from "../../../connector/table_definition.ts";
 import { type Sql, textParameter } from "../database.ts";
 import { literal, sqlNameOf } from "../mirror/sql_names.ts";
 import { keyFieldsSql } from "../query/definitions.ts";
+import { type ColumnWith, describeColumns } from "../table_columns.ts";
 import {
   chosenIn,
   columnType,
@@ -35,12 +36,18 @@ import {
 import { declaredTypes } from "./declared_types.ts";
 import { aroundViews } from "./views.ts";
 
+const columnFacts = [
+  "name",
+  "type",
+  "comment",
+  "isNotNull",
+  "isIdentity",
+  "defaultSql",
+  "isInView",
+] as const;
+
 interface Entry extends Pick<FoundTable, "name" | "children" | "comment"> {
-  readonly columns: readonly (Omit<FoundColumn, "mark"> & {
-    readonly isNotNull: boolean;
-    readonly isCounter: boolean;
-    readonly default: string | null;
-  })[];
+  readonly columns: readonly ColumnWith<typeof columnFacts>[];
   readonly indexes: readonly FoundPart[];
   readonly keys: readonly (Omit<KeyRule, "kind" | "parent"> & {
     readonly parent: string;
@@ -50,15 +57,7 @@ interface Entry extends Pick<FoundTable, "name" | "children" | "comment"> {
 
 const tablesSql =
   `select c.oid::regclass::text as name, coalesce(obj_description(c.reltype, 'pg_type'), '') as comment,
-    to_json(array(
-      select json_build_object('name', attname, 'type', format_type(atttypid, atttypmod),
-        'comment', coalesce(col_description(c.oid, attnum), ''), 'isNotNull', attnotnull,
-        'isCounter', attidentity <> '' or pg_get_expr(adbin, adrelid) like 'nextval(%' is true,
-        'isInView', exists(select from pg_depend
-          where classid = 'pg_rewrite'::regclass and refobjid = c.oid and refobjsubid = attnum),
-        'default', pg_get_expr(adbin, adrelid))
-      from pg_attribute left join pg_attrdef on adrelid = attrelid and adnum = attnum
-      where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum)) as columns,
+    ${describeColumns("c.oid", columnFacts)} as columns,
     to_json(array(
       select json_build_object('name', i.relname,
         'kind', case when indisprimary then 'primary key' when indisunique then 'unique index' else 'index' end,
@@ -139,15 +138,16 @@ function foundTable({ columns, indexes, keys, ...rest }: Entry): FoundTable {
       name,
       type,
       isInView,
-      comment,
-      mark: comment.includes(copiedMark)
+      comment: comment ?? "",
+      mark: comment?.includes(copiedMark)
         ? "copied"
         : chosenIn(comment, type) && "chosen",
     })),
     parts: [
-      ...columns.flatMap((it) =>
-        columnParts(it.name, it.isNotNull, it.isCounter, it.default)
-      ),
+      ...columns.flatMap(({ name, isNotNull, isIdentity, defaultSql }) => {
+        const isCounter = isIdentity || !!defaultSql?.startsWith("nextval(");
+        return columnParts(name, isNotNull, isCounter, defaultSql);
+      }),
       ...indexes.flatMap((index) => {
         const columns = indexedColumns(index.columns);
         return columns ? indexPart(index.kind, index.name, columns) : [];

@@ -11,39 +11,8 @@ import { textIn } from "../../../../proto/text_cache.ts";
 import { type Block, BlockCells } from "../../../data/block.ts";
 import type { TablePart } from "../../../sql/shared_connections.ts";
 import { misfit, type Queries } from "../database.ts";
+import type { ColumnSequence } from "../table_columns.ts";
 import type { PostgresColumn } from "./table.ts";
-
-/** The sequence from which a column gets its default. Its numbers are texts, because they have 64 bits. */
-export interface ColumnSequence {
-  /** Quoted for SQL. */
-  readonly name: string;
-  /** As a signed number, which the lock needs. */
-  readonly oid: number;
-  readonly step: string;
-  readonly min: string;
-  readonly max: string;
-  readonly maySelect: boolean;
-  readonly mayUse: boolean;
-  readonly mayUpdate: boolean;
-}
-
-/** A `ColumnSequence` or NULL, for a row of `pg_attribute`. A default that computes with `nextval` has other numbers. */
-export const sequenceSql = `(
-  select json_build_object(
-    'name', seqrelid::regclass::text, 'oid', seqrelid::int,
-    'step', seqincrement::text, 'min', seqmin::text, 'max', seqmax::text,
-    'maySelect', has_sequence_privilege(seqrelid, 'select'),
-    'mayUse', has_sequence_privilege(seqrelid, 'usage'),
-    'mayUpdate', has_sequence_privilege(seqrelid, 'update'))
-  from pg_sequence
-  where (atthasdef or attidentity <> '') and atttypid = any('{int2,int4,int8,numeric}'::regtype[]) and seqrelid = (
-    select objid from pg_depend
-    where classid = 'pg_class'::regclass and refclassid = classid and deptype = 'i'
-      and refobjid = attrelid and refobjsubid = attnum
-    union all select refobjid from pg_attrdef d join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
-    where adrelid = attrelid and adnum = attnum and refclassid = 'pg_class'::regclass and refobjid <> attrelid
-      and pg_get_expr(adbin, adrelid) ~ '^nextval[(][^()]*[)]$'
-    limit 1))`;
 
 /** `id` is SQL for the id that the sequence must pass, or for NULL. */
 export interface Move {

@@ -25,7 +25,7 @@ import {
 } from "./column_types.ts";
 import { lockTimeoutOf, type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import { type ColumnSequence, sequenceSql } from "./sequences.ts";
+import { type ColumnWith, describeColumns } from "../table_columns.ts";
 
 export type Rows = AnyRows<PostgresColumn>;
 export type Table = Rows["table"];
@@ -37,38 +37,41 @@ export interface PostgresColumn extends StoredColumn, CatalogColumn {
    * of a JSON object. The last is the slowest, and works for all types.
    */
   readonly input: "text" | "json" | "member";
-}
-
-interface CatalogColumn {
-  readonly name: string;
-  /** The type with and without its length or precision, quoted for SQL by the server. */
-  readonly type: string;
-  readonly bareType: string;
-  /** The same as `type`, but for a domain the type behind it. */
-  readonly baseType: string;
-  readonly isEnum: boolean;
-  readonly isArray: boolean;
-  /** These two also hold for domains and arrays of such types. */
-  readonly isText: boolean;
-  readonly isTime: boolean;
-  /** The function that prints the type or its elements. A domain has that of its base type. */
-  readonly output: string;
-  /** The letter of `pg_type.typcategory`. */
-  readonly category: string;
-  readonly hasEmptyLabel: boolean;
-  readonly hasDefault: boolean;
-  readonly defaultSql: string | null;
-  readonly isNotNull: boolean;
-  /** True if the default calls a function such as `nextval` or `random`. */
-  readonly hasVolatileDefault: boolean;
-  /** True if the table has a BEFORE INSERT trigger for each row. */
-  readonly hasTrigger: boolean;
   /** True with the privileges SELECT and INSERT. */
   readonly mayCopy: boolean;
-  readonly isIdentity: boolean;
-  readonly isAlwaysIdentity: boolean;
-  readonly sequence: ColumnSequence | null;
-  readonly comment: string | null;
+}
+
+const columnFacts = [
+  "name",
+  "comment",
+  "type",
+  "bareType",
+  "valueType",
+  "isEnum",
+  "isArray",
+  "isText",
+  "isTime",
+  "output",
+  "category",
+  "hasEmptyLabel",
+  "isNotNull",
+  "isGenerated",
+  "isIdentity",
+  "isAlwaysIdentity",
+  "hasDefault",
+  "defaultSql",
+  "hasVolatileDefault",
+  "sequence",
+  "maySelect",
+  "mayInsert",
+] as const;
+
+type CatalogColumn = ColumnWith<typeof columnFacts> & TableFacts;
+
+/** Each column has these facts of its table. */
+interface TableFacts {
+  /** True if the table has a BEFORE INSERT trigger for each row. */
+  readonly hasTrigger: boolean;
   /** True if COPY does the same as INSERT: for a table without rules and row security. */
   readonly takesCopy: boolean;
   /** True if the table has a trigger, a deferrable key, a foreign key to itself, or a counter that the user cannot set. */
@@ -102,7 +105,8 @@ export const versionSql = `
 
 interface CatalogEntry extends Omit<Catalog, "columns" | "isTyped"> {
   readonly mayInsert: boolean;
-  readonly columns: readonly CatalogColumn[];
+  readonly columns: readonly ColumnWith<typeof columnFacts>[];
+  readonly facts: TableFacts;
 }
 
 /** Undefined if the table does not exist. */
@@ -115,9 +119,12 @@ export async function readCatalog(
   if (!entry.mayInsert) {
     throw tableMisfit(options, "the user lacks the INSERT privilege");
   }
-  const columns = entry.columns.map((each) => columnOf(each, options));
+  const { facts, ...catalog } = entry;
+  const columns = entry.columns
+    .filter((it) => !it.isGenerated && (!it.isAlwaysIdentity || it.mayInsert))
+    .map((each) => columnOf({ ...each, ...facts }, options));
   const isTyped = columns.some(({ comment }) => marksTypedTable(comment));
-  return { ...entry, columns, isTyped };
+  return { ...catalog, columns, isTyped };
 }
 
 function columnOf(
@@ -133,17 +140,19 @@ function columnOf(
   const isNeverEmpty = neverEmptyOutputs.test(output) ||
     neverEmptyCategories.includes(category) && !column.hasEmptyLabel;
   const chosen = chosenIn(column.comment, type);
+  const mayCopy = column.maySelect && column.mayInsert;
   return {
     input: isCast ? "text" : /^jsonb?$/.test(bareType) ? "json" : "member",
     keepsSpelling: spellingOutputs.test(output),
     emptyIsNull: isNeverEmpty && !madeFor,
     isBytes: output === "byteaout",
     dropsOffset: output === "timestamp_out" || output === "time_out",
-    precision: precisionOf(typeNamed(column.baseType)),
+    precision: precisionOf(typeNamed(column.valueType)),
     chosen,
     madeFor,
     hasFixedDefault: hasFixedDefault(column),
-    isRequired: column.isNotNull && !column.hasDefault && column.mayCopy,
+    isRequired: column.isNotNull && !column.hasDefault && mayCopy,
+    mayCopy,
     ...column,
     ...chosen && {
       isTime: false,
@@ -189,51 +198,18 @@ async function catalogEntry(
   const query = `
     select c.oid::regclass::text as name, ${versionSql} as version,
       has_any_column_privilege(c.oid, 'insert') as "mayInsert",
-      to_json(array(
-        select json_build_object(
-          'name', attname,
-          'type', format_type(atttypid, atttypmod),
-          'bareType', format_type(atttypid, -1),
-          'baseType', case when e.typtype = 'd' then format_type(e.typbasetype, e.typtypmod) || '[]'
-            when t.typtype = 'd' then format_type(t.typbasetype, t.typtypmod)
-            else format_type(atttypid, atttypmod) end,
-          'isEnum', t.typtype = 'e',
-          'isArray', t.typcategory = 'A',
-          'isText', coalesce(e.typcategory, t.typcategory) = 'S',
-          'isTime', coalesce(e.typcategory, t.typcategory) = 'D',
-          'output', coalesce(e.typoutput, t.typoutput)::text,
-          'category', t.typcategory,
-          'hasEmptyLabel', exists(
-            select from pg_enum where enumtypid in (t.oid, t.typbasetype) and enumlabel = ''),
-          'hasDefault', atthasdef or attidentity <> '' or t.typtype = 'd' or relkind = 'v',
-          'defaultSql', (
-            select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = c.oid and adnum = attnum),
-          'isNotNull', attnotnull,
-          'hasVolatileDefault', exists(
-            select from pg_attrdef, regexp_matches(adbin::text, ':funcid ([0-9]+)', 'g') called, pg_proc p
-            where adrelid = c.oid and adnum = attnum and p.oid = called[1]::oid and provolatile = 'v'),
-          'hasTrigger', exists(select from pg_trigger where tgrelid = c.oid and tgtype & 7 = 7),
-          'mayCopy', has_column_privilege(c.oid, attnum, 'select')
-            and has_column_privilege(c.oid, attnum, 'insert'),
-          'isIdentity', attidentity <> '',
-          'isAlwaysIdentity', attidentity = 'a',
-          'sequence', ${sequenceSql},
-          'takesCopy', relkind in ('r', 'p') and not relhasrules and not relrowsecurity,
-          'showsOrder', exists(
-              select from pg_trigger
-              where tgrelid in (select c.oid union select relid from pg_partition_tree(c.oid))
-                and (not tgisinternal or tgconstrrelid in (0, c.oid, pg_partition_root(c.oid))))
-            or exists(
-              select from pg_attribute a
-              where attrelid = c.oid and attidentity <> '' and not has_column_privilege(c.oid, a.attnum, 'insert')),
-          'comment', col_description(c.oid, attnum))
-        from pg_attribute join pg_type t on t.oid = atttypid
-          left join pg_type base on base.oid = t.typbasetype
-          left join pg_type e on e.oid = coalesce(base.typelem, t.typelem) and t.typcategory = 'A'
-        where attrelid = c.oid and attnum > 0 and attgenerated = ''
-          and (attidentity <> 'a' or has_column_privilege(c.oid, attnum, 'insert'))
-        order by attnum
-      )) as columns,
+      ${describeColumns("c.oid", columnFacts)} as columns,
+      json_build_object(
+        'hasTrigger', exists(select from pg_trigger where tgrelid = c.oid and tgtype & 7 = 7),
+        'takesCopy', relkind in ('r', 'p') and not relhasrules and not relrowsecurity,
+        'showsOrder', exists(
+            select from pg_trigger
+            where tgrelid in (select c.oid union select relid from pg_partition_tree(c.oid))
+              and (not tgisinternal or tgconstrrelid in (0, c.oid, pg_partition_root(c.oid))))
+          or exists(
+            select from pg_attribute
+            where attrelid = c.oid and attidentity <> '' and not has_column_privilege(c.oid, attnum, 'insert'))
+      ) as facts,
       to_json(array(select attname from pg_attribute where attrelid = c.oid and attnum > 0)) as names,
       to_json(array(
         select json_build_object(

@@ -62,7 +62,7 @@ function zeroDates(table: TablePair): Search[] {
   const { isAdopted } = table.target;
   return [...table.columns.values()].filter(({ source, planned, target }) =>
     isDate(source) &&
-    (isAdopted ? target.isRequired : planned.isRequired && !target.isRequired)
+    (isAdopted ? target.isNotNull : planned.isRequired && !target.isNotNull)
   ).map(({ source: { name } }) => {
     const date = `c.${quoted(name)}`;
     return {

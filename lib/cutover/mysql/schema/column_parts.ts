@@ -44,9 +44,7 @@ export function columnParts(
     planned.isRequired && {
       object: `not null ${name}`,
       id: ruleId("not null", table.target.id, target.number),
-      clause: target.isRequired
-        ? undefined
-        : `ALTER ${target.sql} SET NOT NULL`,
+      clause: target.isNotNull ? undefined : `ALTER ${target.sql} SET NOT NULL`,
     },
     planned.next &&
     { object: `counter ${name}`, ...counter(table, column) },
@@ -57,7 +55,7 @@ export function columnParts(
 }
 
 function counter(table: TablePair, { target }: ColumnPair): Partial<Part> {
-  if (target.isIdentity || target.default?.startsWith("nextval(")) return {};
+  if (target.isIdentity || target.defaultSql?.startsWith("nextval(")) return {};
   const sequence = sqlNameOf(helperOf(table, target, "seq"));
   return counterSql(
     table.target.sql,
@@ -73,14 +71,14 @@ function plainDefault(
   zone: string,
 ): Partial<Part> {
   const { target } = column, sql = fittedDefault(column, zone);
-  if (table.isAdopted && target.default !== null) return {};
+  if (table.isAdopted && target.defaultSql !== null) return {};
   if (sql === undefined) {
     const reason =
       "It is an expression, or the source does not show its exact value";
-    return target.default === null ? { reason } : {};
+    return target.defaultSql === null ? { reason } : {};
   }
-  const isThere = target.default !== null &&
-    valueIn(target.default, target) === valueIn(sql, target);
+  const isThere = target.defaultSql !== null &&
+    valueIn(target.defaultSql, target) === valueIn(sql, target);
   return {
     id: defaultId(table, target, sql),
     clause: isThere ? undefined : `ALTER ${target.sql} SET DEFAULT ${sql}`,

@@ -50,12 +50,12 @@ export async function withTypes(
     const value = valueSql(column, type);
     // A user's own rule can need the old kind of type.
     const hasOwnRule = checks.some((it) => it.columns.includes(target.name)) ||
-      target.default &&
-        !rules.created.has(defaultId(table.target, target, target.default));
+      target.defaultSql &&
+        !rules.created.has(defaultId(table.target, target, target.defaultSql));
     if (value && hasOwnRule && !isGiven) continue;
     columns.set(key, {
       ...column,
-      target: { ...target, type, ...value && { default: null } },
+      target: { ...target, type, ...value && { defaultSql: null } },
       retyping: value
         ? `ALTER ${sql} DROP DEFAULT, ALTER ${sql} TYPE ${type} USING ${value}`
         : `ALTER ${sql} TYPE ${type}`,

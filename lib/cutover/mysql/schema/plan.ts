@@ -198,7 +198,7 @@ function removals(
         )
       ),
     ...target.columns.filter((it) =>
-      it.default && isStale(defaultId(target, it, it.default))
+      it.defaultSql && isStale(defaultId(target, it, it.defaultSql))
     )
       .map(({ name, sql }) =>
         of(
@@ -208,7 +208,7 @@ function removals(
         )
       ),
     ...target.columns.filter((it) =>
-      it.isRequired && isStale(ruleId("not null", target.id, it.number))
+      it.isNotNull && isStale(ruleId("not null", target.id, it.number))
     )
       .map(({ name }) => of("not null", name, allowNullSql(target.sql, name))),
   ];

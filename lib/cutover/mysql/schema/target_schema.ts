@@ -2,6 +2,10 @@
 import type { TableName } from "../../../connector/contract.ts";
 import type { Queries } from "../../../builtin/postgres/database.ts";
 import { readCatalog } from "../../../builtin/postgres/mirror/target_table.ts";
+import {
+  type ColumnWith,
+  describeColumns,
+} from "../../../builtin/postgres/table_columns.ts";
 
 export interface TargetTable extends TableName {
   readonly id: string;
@@ -26,20 +30,20 @@ export interface TargetTable extends TableName {
   readonly triggers: readonly string[];
 }
 
-export interface TargetColumn {
-  readonly name: string;
-  /** The name as the server prints it. */
-  readonly sql: string;
-  readonly number: number;
-  readonly type: string;
-  readonly isRequired: boolean;
-  readonly isIdentity: boolean;
-  readonly isGenerated: boolean;
-  /** True if a view, a trigger or the like keeps the server from changing its type. */
-  readonly isUsed: boolean;
-  readonly default: string | null;
-  readonly comment: string | null;
-}
+const columnFacts = [
+  "name",
+  "sql",
+  "number",
+  "comment",
+  "type",
+  "isNotNull",
+  "isIdentity",
+  "isGenerated",
+  "isUsed",
+  "defaultSql",
+] as const;
+
+export type TargetColumn = ColumnWith<typeof columnFacts>;
 
 /** A relation, or with the kind "f" a function or procedure. */
 export interface TargetName extends TableName {
@@ -52,15 +56,7 @@ const schemaSql = `
     select schema, name, c.oid::text as id, c.oid::regclass as sql,
       coalesce(state->>'isAdopted' = 'true', false) as "isAdopted",
       coalesce(state->>'isRecent' = 'true', false) as "isRecent", obj_description(c.oid, 'pg_class') as comment,
-      array(select json_build_object(
-          'name', attname, 'sql', quote_ident(attname), 'number', attnum, 'type', format_type(atttypid, atttypmod),
-          'isRequired', attnotnull, 'isIdentity', attidentity <> '', 'isGenerated', attgenerated <> '',
-          'default', pg_get_expr(adbin, adrelid), 'comment', col_description(attrelid, attnum),
-          'isUsed', exists(select from pg_depend
-            where (refclassid, refobjid, refobjsubid) = ('pg_class'::regclass, attrelid, attnum)
-            and objid is distinct from d.oid and (objsubid > 0 or classid::regclass::text !~ '_(class|constraint|statistic_ext)$')))
-        from pg_attribute left join pg_attrdef d on (adrelid, adnum) = (attrelid, attnum)
-        where attrelid = c.oid and attnum > 0 and not attisdropped) as columns,
+      ${describeColumns("c.oid", columnFacts)} as columns,
       array(select json_build_object('name', relname, 'isUnique', indisunique and indpred is null,
           'isConstraint', exists(select from pg_constraint where conrelid = c.oid and conindid = i.oid and contype = 'u'),
           'parts', array(

@@ -69,7 +69,7 @@ Deno.test("planRules() relaxes only what the source had, and nothing for a repea
     excluded: [{ id: "9", name: "secret" }],
   };
   const columns = ["id", "a", "b", "secret"].map((name) =>
-    column(name, "text", { isRequired: true })
+    column(name, "text", { isNotNull: true })
   );
   const state = {
     ...newState,
