@@ -1,6 +1,7 @@
 /** Changes the columns of a target's table in place, without a copy. */
 import { columnHolds } from "../../../table/column_changes.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { retypeClause } from "../retype_sql.ts";
 import type { Alteration } from "./alteration.ts";
 import { type NewTypes, retypeSql, withoutDependents } from "./dependents.ts";
 import { including } from "./table_state.ts";
@@ -15,11 +16,8 @@ export async function widenColumn(
   type: string,
 ): Promise<boolean> {
   const table = await alteration.table(), types = new Map([[name, type]]);
-  // Without USING, the server rewrites the table only if it must.
   const text = columnHolds(type, columnOf(table, name)!.type)
-    ? `alter table ${table.sqlName} alter ${identifier(name)} type ${
-      typeSql(type)
-    }`
+    ? `alter table ${table.sqlName} ${retypeClause(name, typeSql(type))}`
     : retypeSql(table, types);
   if (await attemptRetype(alteration, table, types, text)) return false;
   await dropUnusedTypes(alteration);
@@ -32,13 +30,12 @@ export async function resetCollation(
   name: string,
 ): Promise<void> {
   const table = await alteration.table(), { type } = columnOf(table, name)!;
+  const clause = retypeClause(name, `${type} collate "default"`);
   const refusal = await attemptRetype(
     alteration,
     table,
     new Map([[name, type]]),
-    `alter table ${table.sqlName} alter ${
-      identifier(name)
-    } type ${type} collate "default"`,
+    `alter table ${table.sqlName} ${clause}`,
   );
   if (refusal) throw refusal;
 }

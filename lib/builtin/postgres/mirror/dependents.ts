@@ -5,6 +5,7 @@
 import { isInteger } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { retypeClause } from "../retype_sql.ts";
 import { type Alteration, missingRight } from "./alteration.ts";
 import { readCatalog, type TargetTable } from "./target_table.ts";
 import { typeSql } from "./type_plan.ts";
@@ -25,10 +26,10 @@ export type NewTypes = ReadonlyMap<string, string>;
 
 export function retypeSql({ sqlName }: TargetTable, types: NewTypes): string {
   const clauses = Array.from(types, ([name, type]) => {
-    const column = identifier(name), sql = typeSql(type);
+    const sql = typeSql(type);
     // The server needs no rewrite for some built-in types. A cast to a size would cut a value without an error.
     const cast = typeNamed(type).kind === "string" ? "" : `::${sql}`;
-    return `alter ${column} type ${sql} using ${column}::text${cast}`;
+    return retypeClause(name, sql, `${identifier(name)}::text${cast}`);
   });
   return `alter table ${sqlName} ${clauses.join(", ")}`;
 }

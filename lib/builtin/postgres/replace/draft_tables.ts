@@ -20,6 +20,7 @@ import { tableMisfit } from "../../../sql/table.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { postgresLockTimeoutMs } from "../limits.ts";
+import { retypeClause } from "../retype_sql.ts";
 import { declaredTypes } from "../sink/declared_types.ts";
 import {
   draftsIn,
@@ -159,9 +160,7 @@ export async function makeDrafts(
       ...followed.flatMap(({ name, sql }) =>
         sql
           ? [
-            `alter table ${draft.name} alter ${
-              identifier(name)
-            } type ${sql} using null`,
+            `alter table ${draft.name} ${retypeClause(name, sql, "null")}`,
             `comment on column ${draft.name}.${identifier(name)} is '${
               copiedComment(sql)
             }'`,

@@ -4,6 +4,7 @@ import type { Draft } from "../../../connector/contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import type { ChosenType } from "../../../sql/table.ts";
+import { retypeClause } from "../retype_sql.ts";
 import { chosenIn, commentOf } from "../sink/column_types.ts";
 import {
   isAutomatic,
@@ -57,7 +58,7 @@ export function draftStatements(
   const automatic = columns.filter(isAutomatic);
   // A trigger can still mend a row, so only the table can judge it.
   const changes = [
-    ...untyped.map((name) => `alter ${identifier(name)} type text using null`),
+    ...untyped.map((name) => retypeClause(name, "text", "null")),
     ...columns.filter((it) => hasTrigger || isAutomatic(it) || it.isGenerated)
       .map(({ name }) => `alter ${identifier(name)} drop not null`),
     ...automatic.map(({ name }) => `alter ${identifier(name)} drop default`),
@@ -147,12 +148,12 @@ function changesOf(
   if (!isOwn) return [];
   const column = identifier(name);
   // A plain cast can spare the rewrite, which `freezes` relies on.
-  const change = !before ? `add ${column} ${type}` : before.type !== type &&
-    `alter ${column} type ${type} using ${
-      type === "jsonb"
-        ? `to_jsonb(${column})`
-        : `(${column}::text || '')::${type}`
-    }`;
+  const value = type === "jsonb"
+    ? `to_jsonb(${column})`
+    : `(${column}::text || '')::${type}`;
+  const change = before
+    ? before.type !== type && retypeClause(name, type, value)
+    : `add ${column} ${type}`;
   return [
     ...change ? [`alter table ${table} ${change}`] : [],
     ...commentSql !== before?.commentSql

@@ -36,6 +36,7 @@ import { postgresLockTimeoutMs, postgresSetupTimeoutMs } from "../limits.ts";
 import { postgresNames } from "../mirror/sql_names.ts";
 import { locate, type Location } from "../replace/catalog.ts";
 import { canKeyWait } from "../replace/late_key.ts";
+import { retypeClause } from "../retype_sql.ts";
 import { declaredTypes } from "./declared_types.ts";
 import { type PostgresColumn, readCatalog } from "./table.ts";
 
@@ -170,9 +171,7 @@ function statementsOf(
     ...widened.filter(({ from, type }) =>
       nameOfType(from.type) !== nameOfType(type)
     ).map((each) =>
-      `alter column ${identifier(each.name)} type ${
-        nameOfType(each.type)
-      } using ${conversionOf(each)}`
+      retypeClause(each.name, nameOfType(each.type), conversionOf(each))
     ),
   ];
   const comments = [...added, ...widened].map((column) => {

@@ -26,6 +26,7 @@ import type { DefinedColumn } from "../../../connector/table_definition.ts";
 import { type Sql, textParameter } from "../database.ts";
 import { literal, sqlNameOf } from "../mirror/sql_names.ts";
 import { keyFieldsSql } from "../query/definitions.ts";
+import { retypeClause } from "../retype_sql.ts";
 import { type ColumnWith, describeColumns } from "../table_columns.ts";
 import {
   chosenIn,
@@ -198,8 +199,8 @@ function retypeStatements(
 ): readonly string[] {
   const column = identifier(name);
   const value = `${column}::text::${sql}`;
-  const change = `alter table ${table} alter ${column} type ${sql}` +
-    (isWider ? "" : ` using ${value}`);
+  const clause = retypeClause(name, sql, isWider ? undefined : value);
+  const change = `alter table ${table} ${clause}`;
   const alter = isInView ? aroundViews(table, name, change) : change;
   const mark = chosen
     ? commentOf({ type: chosen })
