@@ -12,7 +12,7 @@ import { readCatalog } from "./target_table.ts";
 
 interface Trigger {
   /** The index of its table among those of the source. */
-  readonly destination: number;
+  readonly place: number;
   readonly name: string;
   /** "audit on public.orders" */
   readonly label: string;
@@ -53,7 +53,7 @@ export async function triggerWarnings(
   const fires = ({ mode }: Trigger) =>
     mode === "A" || mode === "R" && isReplica;
   const own = found.filter((it) => {
-    const isMuted = tables[it.destination]!.triggers?.[it.name];
+    const isMuted = tables[it.place]!.triggers?.[it.name];
     return fires(it) ? !isMuted : isMuted === undefined;
   });
   const groups = Map.groupBy(own, (it) => fires(it) ? eventsOf(it) : noEvents);
