@@ -1,6 +1,5 @@
 /** Lists, replays and discards dead letters. */
 import {
-  asConveyorError,
   Code,
   ConveyorError,
   hasCode,
@@ -26,19 +25,13 @@ import type {
   KeepingBuffer,
   LetterHolder,
   MovedDeadLetters,
-  ReplayDeadLettersRequest,
   ReplayJob,
   ReplayResult,
   SetAsideResult,
 } from "../proto/messages/dead_letters.ts";
 import { lettersService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import {
-  type ContentQuery,
-  exactAnswers,
-  idParts,
-  idsIn,
-} from "./letter_searches.ts";
+import { idParts, idsIn } from "./letter_searches.ts";
 import { sumOfStats } from "./letter_sums.ts";
 import {
   type ReceivedRecord,
@@ -61,12 +54,8 @@ const filterNames = optionNames<LetterSelection>({
   only: true,
 });
 
-const unansweredReasons: Partial<Record<Code, string>> = {
-  [Code.Unimplemented]:
-    'the version of the called router or sidecar cannot do that. Call an upgraded router, or set "on_error: dead_letter" on the stage',
-  [Code.DeadlineExceeded]:
-    "there is no answer yet. If the record is in a call, it is set aside when that call fails. Ask again to learn the outcome",
-};
+const noAnswerYet =
+  "there is no answer yet. If the record is in a call, it is set aside when that call fails. Ask again to learn the outcome";
 
 /** Selects dead letters. All fields that are set must match. An empty list of `deadLetterIds` selects none. */
 export interface LetterSelection extends MessageInit<DeadLetterFilter> {
@@ -231,29 +220,11 @@ export class DeadLetterClient extends Client {
     requireSelection(selection, "replay");
     const { where, search: text, ...filter } = selection;
     if (filter.deadLetterIds?.length === 0) return nothing();
-    if (where || text) {
-      const foundBy = { filter, where, text };
-      return this.#replayFound({ foundBy, fromSource, force }, call);
-    }
-    const request = onlyItem({ filter, fromSource, force });
+    const chosen = where || text
+      ? { foundBy: { filter, where, text } }
+      : { filter };
+    const request = onlyItem({ ...chosen, fromSource, force });
     return this.transport.stream(methods.replay, request, call);
-  }
-
-  /** A router that does not know `foundBy` refuses the empty filter. The first answer of a search then names the cause. */
-  async *#replayFound(
-    request: MessageInit<ReplayDeadLettersRequest> & { foundBy: ContentQuery },
-    call: CallOptions,
-  ): AsyncGenerator<ReplayResult> {
-    const { transport } = this;
-    try {
-      yield* transport.stream(methods.replay, onlyItem(request), call);
-    } catch (error) {
-      if (!hasCode(error, Code.InvalidArgument)) throw error;
-      const { foundBy } = request;
-      const answers = transport.stream(methods.search, onlyItem(foundBy), call);
-      for await (const _ of exactAnswers(foundBy, answers)) break;
-      throw error;
-    }
   }
 
   /** The progress of the running replays that a router has started, and of the latest that have ended. */
@@ -261,9 +232,7 @@ export class DeadLetterClient extends Client {
     { nodeId, ...options }: GetLetterOptions = {},
   ): Promise<readonly ReplayJob[]> {
     const request = { filter: { nodeId } };
-    const answer = await this.call(methods.listReplays, request, options)
-      .catch(withoutJobs);
-    return answer?.jobs ?? [];
+    return (await this.call(methods.listReplays, request, options)).jobs;
   }
 
   /** Lets a replay start no further dead letters. Resolves with undefined if the router does not have it. */
@@ -273,9 +242,7 @@ export class DeadLetterClient extends Client {
   ): Promise<ReplayJob | undefined> {
     requiredString("replayId", replayId);
     const request = { filter: { nodeId }, replayId };
-    const answer = await this.call(methods.cancelReplay, request, options)
-      .catch(withoutJobs);
-    return answer?.job;
+    return (await this.call(methods.cancelReplay, request, options)).job;
   }
 
   /**
@@ -318,11 +285,11 @@ export class DeadLetterClient extends Client {
     // With retries, the router would get only a short time to wait for the record's running call.
     const once = { retry: { maxAttempts: 1 }, ...options };
     return await this.call(methods.setAside, request, once).catch((cause) => {
-      const { code } = asConveyorError(cause);
-      const reason = unansweredReasons[code];
-      if (reason === undefined) throw cause;
-      const message = `Cannot set aside record ${quote(recordName)}: ${reason}`;
-      throw new ConveyorError(code, message, { cause });
+      if (!hasCode(cause, Code.DeadlineExceeded)) throw cause;
+      const message = `Cannot set aside record ${
+        quote(recordName)
+      }: ${noAnswerYet}`;
+      throw new ConveyorError(Code.DeadlineExceeded, message, { cause });
     });
   }
 
@@ -382,7 +349,7 @@ export class DeadLetterClient extends Client {
       onlyItem(request),
       options,
     );
-    for await (const found of exactAnswers(request, answers)) {
+    for await (const found of answers) {
       const { untested, untestedReason } = found;
       if (untested > 0) options.onUntested?.(untested, untestedReason);
       for (const deadLetterIds of idParts(idsIn(found))) {
@@ -411,11 +378,6 @@ function requireSelection(
 }
 
 async function* nothing(): AsyncGenerator<never> {}
-
-/** A router that lacks the method has no jobs. */
-function withoutJobs(error: unknown): undefined {
-  if (!hasCode(error, Code.Unimplemented)) throw error;
-}
 
 function received(letter: DeadLetter): ReceivedLetter {
   const { record, sourceRecord } = letter;

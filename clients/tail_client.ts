@@ -19,24 +19,10 @@ export class TailClient extends Client {
     return new TailClient(await RouterChannel.connect(routers, options));
   }
 
-  /**
-   * Yields the samples of all routers until the loop is left. A process that cannot apply `where` gets one
-   * message with an error, and its records are left out.
-   */
-  async *tail(request: MessageInit<TailRequest>): AsyncIterable<TailResponse> {
-    const unfiltered = new Set<string>();
-    const all = reopened(() =>
+  /** Yields the samples of all routers until the loop is left. */
+  tail(request: MessageInit<TailRequest>): AsyncIterable<TailResponse> {
+    return reopened(() =>
       this.transport.stream(methods.tail, onlyItem(request))
     );
-    for await (const news of all) {
-      const origin = `${news.nodeId} ${news.sidecarId}`;
-      if (!request.where || news.isFiltered || news.error) yield news;
-      else if (!unfiltered.has(origin)) {
-        unfiltered.add(origin);
-        const error =
-          'it cannot apply "where" until it and the called router are upgraded';
-        yield { ...news, records: [], skipped: 0n, error };
-      }
-    }
   }
 }

@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "5d8cecafdbde6bbdef8b3286811d2bfb5f489b0dcde3774301087af656529b8c";
+  "9cbc8b50b951bd13f84cda4c6c0efc3460f14df8df9729a568542ef0c19ffb1f";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

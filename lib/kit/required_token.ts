@@ -77,12 +77,7 @@ export function tokenGate(
 }
 
 function refusal(reason: keyof typeof refusals): Refusal {
-  return {
-    code: Code.Unauthenticated,
-    message: refusals[reason],
-    // From this trailer, a router of 0.1.3 knows that no record is at fault.
-    trailers: { "conveyor-refused-token": reason },
-  };
+  return { code: Code.Unauthenticated, message: refusals[reason] };
 }
 
 /** Compares hashes, so the time shows neither the text nor the length of a token. */

@@ -6,7 +6,6 @@ import {
   type Stage,
   StageType,
 } from "../../proto/messages/router.ts";
-import { configCodec } from "../../proto/shared_codecs.ts";
 import { isHosted } from "../metadata/state/pipeline_outline.ts";
 
 const onRouters = "// on routers";
@@ -37,13 +36,7 @@ export function configForPods(config: PipelineConfig): PipelineConfig {
 }
 
 function stageForPods(stage: Stage): Stage {
-  if (isOfRouter(stage)) return emptied(stage);
-  if (!stage.resolvesConfig) return stage;
-  // A sidecar of 0.1.3 would send the references as text. No sidecar runs a function.
-  const { id, shownId, stageType } = stage;
-  const standIn = { id, shownId, stageType, function: { code: onRouters } };
-  return configCodec.decode(configCodec.encode({ stages: [standIn] }))
-    .stages[0]!;
+  return isOfRouter(stage) || stage.resolvesConfig ? emptied(stage) : stage;
 }
 
 function isOfRouter(stage: Stage): boolean {

@@ -186,7 +186,6 @@ export async function startRecords(
       }),
       localSources: () => targets.hosted.sources(),
       addressedSources: () => targets.addressed.list(),
-      beforeRead: (sourceId) => placement?.keys.beforePull(sourceId),
       mayPull: (sourceId) => placement?.places.mayPull(sourceId) ?? true,
       channels,
     }),

@@ -237,10 +237,7 @@ export class AssignedPipelines {
     });
   }
 
-  /**
-   * Drains a disabled pipeline without a time limit, including records that still arrive by
-   * ReceiveRecords.
-   */
+  /** Drains a disabled pipeline without a time limit. */
   #finish(pipelineId: string): void {
     this.invalidIds.delete(pipelineId);
     if (!this.#running.delete(pipelineId)) return;

@@ -23,8 +23,6 @@ export const discoveryTimeoutMs = 1_000;
 export const uselessPortLooksMax = 32;
 /** Time between health checks while a service of the pod is unhealthy. Otherwise each heartbeat has one. */
 export const recheckMs = 250;
-/** Time after a passed write for which a stopping sidecar waits, as a caller of the last release can flush after it. */
-export const lastFlushMs = 1_000;
 /** Time between two looks of a stopping sidecar at the calls that it has passed. */
 export const passedCallsLookMs = 20;
 

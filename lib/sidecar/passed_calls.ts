@@ -28,19 +28,17 @@ import { attemptTimeoutMsMax } from "../records/limits.ts";
 import { passedError } from "../router/replicas/passed_call.ts";
 import type { ReplicaChannels } from "../router/replicas/replica_directory.ts";
 import { isCalled } from "./known_service.ts";
-import { lastFlushMs, passedCallsLookMs } from "./limits.ts";
+import { passedCallsLookMs } from "./limits.ts";
 import type { LocalServices } from "./local_services.ts";
 
-const { writeBatch, flush, getCapacity } = sinkService.methods;
 const methods: ReadonlyMap<string, BytesMethod> = new Map([
   transformService.methods.processBatch,
   transformService.methods.getCapabilities,
   lookupService.methods.lookup,
   lookupService.methods.batchLookup,
   lookupService.methods.getCapabilities,
-  writeBatch,
-  flush,
-  getCapacity,
+  sinkService.methods.writeBatch,
+  sinkService.methods.getCapacity,
 ].map((method) => [method.path, rawMethod<"unary">(method)]));
 
 export class PassedCalls {
@@ -50,8 +48,6 @@ export class PassedCalls {
   /** Tells the connections of this process from those before a restart. */
   readonly #run = crypto.randomUUID();
   #open = 0;
-  /** Until this time, a caller of the last release may still flush what it has written. */
-  #flushUntilMs = 0;
   #isDraining = false;
 
   constructor(
@@ -69,7 +65,7 @@ export class PassedCalls {
     { signal, timeLeftMs = Infinity }: CallContext,
   ): Promise<MessageInit<PassCallResponse>> {
     const method = this.#admit(call);
-    const { serviceName, localEndpoint: url, path, request } = call;
+    const { serviceName, localEndpoint: url, request } = call;
     const called = this.#channels.nameInPod?.(serviceName, url);
     const timeoutMs = Math.min(Math.floor(timeLeftMs) + 1, attemptTimeoutMsMax);
     const before = this.#channels.incarnation(url);
@@ -83,20 +79,17 @@ export class PassedCalls {
     this.#open--;
     // A sidecar that stops has cut the call, and the service may still work on it.
     signal.throwIfAborted();
-    if (path === writeBatch.path || path === flush.path) {
-      this.#flushUntilMs = systemClock.monotonicMs() + lastFlushMs;
-    }
     const after = this.#channels.incarnation(url);
     return { ...outcome, connection: `${this.#run} ${before} ${after}` };
   }
 
-  /** Takes no more records. Resolves when the open calls are answered and flushed, or after `timeoutMs`. */
+  /** Takes no more records. Resolves when the open calls are answered, or after `timeoutMs`. */
   async drain(timeoutMs: number): Promise<void> {
     this.#isDraining = true;
     const endMs = systemClock.monotonicMs() + timeoutMs;
-    const isAwaited = (nowMs: number): boolean =>
-      nowMs < endMs && (this.#open > 0 || nowMs < this.#flushUntilMs);
-    while (isAwaited(systemClock.monotonicMs())) await pause(passedCallsLookMs);
+    while (this.#open > 0 && systemClock.monotonicMs() < endMs) {
+      await pause(passedCallsLookMs);
+    }
   }
 
   #admit(call: PassCallRequest): BytesMethod {
@@ -118,9 +111,7 @@ export class PassedCalls {
         } is not in this pod`,
       );
     }
-    // A caller whose question for the capacity is refused sends no flush either.
-    const isForFlush = path === flush.path || path === getCapacity.path;
-    if (!this.#isDraining || isForFlush) return method;
+    if (!this.#isDraining) return method;
     throw new ConveyorError(Code.FailedPrecondition, "The sidecar is stopping");
   }
 }

@@ -154,12 +154,8 @@ export class PodPushes {
     request: CreditRequest,
     call: CallContext,
   ): Promise<MessageInit<CreditResponse>> {
-    const { sourceId, pipelineId, partitions, numberedPartition } = request;
+    const { sourceId, pipelineId } = request;
     requiredString("source_id", sourceId);
-    // Fresh events then use a partition of their own, which needs no answer of the cluster.
-    if (numberedPartition !== undefined && partitions.length > 0) {
-      return { heldPartitions: partitions };
-    }
     const { places, pass } = this.#parts;
     return await places.find(sourceId, pipelineId) === "pod"
       ? this.#own.requestCredits(request)

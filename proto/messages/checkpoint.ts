@@ -24,9 +24,7 @@ export interface CheckpointServiceMethods {
     response: HoldOffsetResponse;
     kind: "unary";
   };
-  /**
-   * Sidecars up to 0.1.3 call it. It changes nothing, and its answer is empty.
-   */
+  /** No longer served: the answer is UNIMPLEMENTED. */
   noteTurn: {
     request: NoteTurnRequest;
     response: NoteTurnResponse;
@@ -209,7 +207,7 @@ export enum TurnStep {
   Pass = 4,
 }
 
-/** A note of a turn. The router ignores it. */
+/** A note of a turn. No longer used. */
 export interface NoteTurnRequest {
   /** Name under which the progress of the source is stored. Never empty. */
   sourceId: string;
@@ -246,7 +244,7 @@ export interface NoteTurnRequest {
   findsNumbers?: boolean | undefined;
 }
 
-/** Answers a note of a turn. Only routers up to 0.1.3 set its fields. */
+/** Answers a note of a turn. No longer used. */
 export interface NoteTurnResponse {
   /** Numbers below this one were used before the producer began. */
   ownFrom: bigint;
@@ -261,8 +259,8 @@ export interface NoteTurnResponse {
 }
 
 /**
- * The last turn of a partition, as the data of a checkpoint. Only routers up to
- * 0.1.3 use it.
+ * The last turn of a partition, as the data of a checkpoint. A stored state can
+ * have it, but no router reads it.
  */
 export interface StoredTurn {
   /** A digest of NoteTurnRequest.producer. */
@@ -338,7 +336,7 @@ export interface GetOffsetResponse {
    * requested.
    */
   cursors: { [key: number]: string };
-  /** Only routers up to 0.1.3 set it. */
+  /** Never set. */
   partitionOfFreshEvents?: number | undefined;
 }
 

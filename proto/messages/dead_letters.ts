@@ -295,10 +295,7 @@ export interface ReplayDeadLettersRequest {
    * is replayed.
    */
   force: boolean;
-  /**
-   * In place of filter: the dead letters that this search finds. A router that
-   * does not know this field refuses the request, because its filter is empty.
-   */
+  /** In place of filter: the dead letters that this search finds. */
   foundBy?: SearchDeadLettersRequest | undefined;
   /**
    * Set by a router whose job makes this call. The replay then starts no job,
@@ -521,8 +518,7 @@ export interface FoundDeadLetters {
   groups: DeadLetterGroup[];
   /**
    * The where of the request, even if it is empty. Each message has it, and a
-   * search sends at least one. Without it, the router has ignored where, and
-   * has searched less for text.
+   * search sends at least one. A client can refuse an answer without it.
    */
   where?: string | undefined;
   /**

@@ -784,9 +784,9 @@ export interface GetPipelineResponse {
   config?: PipelineConfig | undefined;
   /** Its status. */
   status?: PipelineStatus | undefined;
-  /** Always true: the router knows connectors, functions and buffers. */
+  /** Never set. */
   hostsStages: boolean;
-  /** The command level that this router knows. */
+  /** Never set. */
   level: number;
   /** The bounds of this router. */
   hostedBounds?: HostedBounds | undefined;
@@ -1040,7 +1040,7 @@ export interface CutoverRequest {
   partial: boolean;
   /** Leaves owners and grants as the target has them. */
   noOwner: boolean;
-  /** If set, it replaces pipeline_id. Use pipeline_id instead. */
+  /** Ignored. Use pipeline_id. */
   guardedId: string;
   /**
    * When the rows are verified: "during" the switch (also if empty), or
@@ -1064,9 +1064,7 @@ export interface CutoverRequest {
    * "users_seq=users.id".
    */
   sequences: string[];
-  /**
-   * If set, it replaces guarded_id and pipeline_id. Use pipeline_id instead.
-   */
+  /** Ignored. Use pipeline_id. */
   secondGuardedId: string;
 }
 
@@ -1390,9 +1388,7 @@ export interface DisablePipelineResponse {
    * Empty: nothing is in flight.
    */
   pending: PendingRecords[];
-  /**
-   * Empty. A router of 0.1.3 names the pipelines that go on with its sources.
-   */
+  /** Always empty. */
   warnings?: string[] | undefined;
 }
 

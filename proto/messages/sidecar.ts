@@ -61,8 +61,8 @@ export interface SidecarDataPlaneMethods {
     kind: "bidi";
   };
   /**
-   * Takes records for a stage that runs here, from the sidecar with the
-   * previous stage.
+   * At a router: takes the records of a pulled stage from a sidecar. A sidecar
+   * answers UNIMPLEMENTED.
    */
   receiveRecords: {
     request: ReceiveRecordsRequest;
@@ -454,7 +454,10 @@ export interface StageAssignment {
   stageId: string;
   /** In this pod: the URL of its service. */
   localEndpoint?: string | undefined;
-  /** In another pod: the sidecar that takes its records. */
+  /**
+   * In another pod: a sidecar that has its service. A sidecar with a limited
+   * token does not get it.
+   */
   remoteSidecar?: RemoteSidecar | undefined;
   /** Type of the stage: a number of conveyor.router.StageType. */
   stageType: number;
@@ -664,10 +667,7 @@ export interface ReceiveRecordsRequest {
    * split.
    */
   lineages: number[];
-  /**
-   * History of a replayed dead letter. A sidecar refuses such a batch, because
-   * only routers replay.
-   */
+  /** Ignored. */
   replayed?: ReplayedLetter | undefined;
   /**
    * The W3C traceparent of each sampled record, by its index in the batch.
@@ -799,7 +799,7 @@ export interface GetActivityResponse {
   router?: RouterActivity | undefined;
   /** Set if the request asks for it. */
   problems?: ProblemReport | undefined;
-  /** The command level of a sidecar's version, sent with its problems. */
+  /** Never read. */
   level?: number | undefined;
 }
 

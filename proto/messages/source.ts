@@ -166,7 +166,7 @@ export interface PushResponse {
   backpressure?: BackpressureSignal | undefined;
   /** Credit for more records. */
   credits?: CreditGrant | undefined;
-  /** A warning of routers up to 0.1.3. Later ones never send it. */
+  /** Never sent. */
   usedNumbers?: string | undefined;
 }
 
@@ -277,11 +277,7 @@ export interface CreditRequest {
   producerId: string;
   /** Partitions that the producer wants to push to. */
   partitions: number[];
-  /**
-   * For clients up to 0.1.3: asks which sequence numbers of this partition are
-   * used. All `partitions` then count as held, so that fresh events take none
-   * of their numbers.
-   */
+  /** Ignored. */
   numberedPartition?: number | undefined;
 }
 
@@ -309,15 +305,9 @@ export interface CreditResponse {
    * Requested partitions to which another producer pushes through this router.
    */
   heldPartitions: number[];
-  /**
-   * The highest number of numbered_partition in this router's memory, including
-   * records in flight.
-   */
+  /** Never set. */
   lastNumber?: bigint | undefined;
-  /**
-   * From this number on, no other producer than producer_id has pushed to
-   * numbered_partition. Absent if the router does not know.
-   */
+  /** Never set. */
   ownFrom?: bigint | undefined;
 }
 

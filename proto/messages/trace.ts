@@ -96,10 +96,7 @@ export enum RecordState {
   Waiting = 4,
   /** It was sent to the sidecar that runs the stage. */
   Relayed = 5,
-  /**
-   * A sink has answered PENDING. Only older routers and sidecars send this
-   * state.
-   */
+  /** A sink has answered PENDING. Never sent. */
   Flushing = 6,
   /** It is stored as a dead letter. */
   DeadLetter = 7,

@@ -1,7 +1,6 @@
 /**
  * Goal: the services of pods are replicas like any other, for routers and for other pods. Method: a router, sidecars
- * and services in this process, and the sidecar of the last release without that feature in its own. No leak checks:
- * grpc-js may still be dialling an address that is gone.
+ * and services in this process. No leak checks: grpc-js may still be dialling an address that is gone.
  */
 import {
   assert,

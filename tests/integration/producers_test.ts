@@ -281,6 +281,20 @@ Deno.test("a plain producer's settled number is not delivered again", async () =
   assertEquals(shop.stored, [1]);
 });
 
+Deno.test("a reset of a source with only fresh events says that they have no offset", async () => {
+  await using shop = await startShop();
+  const [{ payload }] = numbers(1);
+  await (await shop.source()).push([{ payload }]);
+  const checkpoints = await shop.checkpoints();
+  for (const options of [{}, { partition: 0 }]) {
+    await assertRejects(
+      () => checkpoints.resetToStart("numbers", options),
+      ConveyorError,
+      "fresh events have no offset",
+    );
+  }
+});
+
 for (const step of ["reset", "restore"]) {
   Deno.test(`after a ${step}, only the same record gets the key of its number again`, async () => {
     await using shop = await startShop();

@@ -54,7 +54,7 @@ const shop = (role: Role) => ({ bearerToken: teamToken("shop", role) });
 const full = (role: Role) => ({ bearerToken: tokenOf(role) });
 
 const nameField =
-  /(source|pipeline|service|sidecar|group|consumer|guarded)Ids?$|serviceNames?$|sourceOffsets$/i;
+  /(source|pipeline|service|sidecar|group|consumer)Ids?$|serviceNames?$|sourceOffsets$/i;
 const otherNameFields = ["identity.name"];
 
 /** Fields that look like names, with the reason why the table need not check them. */

@@ -18,15 +18,6 @@ export const dedupeMutants: readonly Mutant[] = [
       to: "",
     }],
   },
-  {
-    name: "dedupe in a cluster waits for a router of the last release",
-    job: "lib/hosting/placement/other_keys",
-    edits: [{
-      file: "lib/hosting/placement/other_keys.ts",
-      from: "if (hasCode(error, Code.Unimplemented)) return false;",
-      to: "",
-    }],
-  },
   inFlows(
     "dedupe claims of two routers both pass",
     "lib/records/dedupe/key_questions.ts",

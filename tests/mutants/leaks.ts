@@ -97,7 +97,7 @@ export const leakMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "teams: a limited token reads what an older router wrote about others",
+  name: "teams: a limited token reads what a stored text says about others",
   job: "lib/net/access/shown_sentences",
   edits: [{
     file: "lib/net/access/shown_sentences.ts",

@@ -51,13 +51,6 @@ export const letterMutants: readonly Mutant[] = [
     "break;",
   ),
   mutant(
-    "a router that ignores a search is believed",
-    "clients/letter_searches",
-    "clients/letter_searches.ts",
-    "found.where === where",
-    "true",
-  ),
-  mutant(
     "a replay overwrites without a confirmation",
     jobs,
     "lib/router/letters/replay_jobs.ts",

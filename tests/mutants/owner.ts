@@ -23,7 +23,7 @@ export const ownerMutants: readonly Mutant[] = [
     to: "if (env || dirs || hosts) return",
   }),
   ofOwner(
-    "a router takes any caller for a member of the last release",
+    "a router takes any caller for a member without a secret",
     "own calls",
     {
       file: "lib/router/owner/owner_gate.ts",

@@ -59,8 +59,8 @@ export const replicaMutants: readonly Mutant[] = [{
   filter: "shares records among pods",
   edits: [{
     file: "lib/sidecar/passed_calls.ts",
-    from: "this.#open > 0 || ",
-    to: "",
+    from: "this.#open > 0 && ",
+    to: "false && ",
   }],
 }, {
   name: "a stage that waits for room is named as the limit of its pipeline",

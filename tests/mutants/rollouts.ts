@@ -27,11 +27,11 @@ export const rolloutMutants: readonly Mutant[] = [{
   job: "integration/references",
   filter: "gets the values of its config",
 }, {
-  name: "rollouts: an older sidecar gets a config with references",
+  name: "rollouts: a sidecar gets a config with references",
   edits: [{
     file: "lib/plan/pod_share.ts",
-    from: "if (!stage.resolvesConfig) return stage;",
-    to: "if (stage.id) return stage;",
+    from: " || stage.resolvesConfig ? emptied",
+    to: " ? emptied",
   }],
   job: "lib/plan/pod_share",
 }, {

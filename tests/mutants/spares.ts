@@ -75,8 +75,8 @@ export const spareMutants: readonly Mutant[] = [
     "waits for a second router",
     [
       `${router}spare_rules.ts`,
-      "return !hasOldRouter &&",
-      "return hasOldRouter &&",
+      "return voters.some((id) => id !== self);",
+      "return false;",
     ],
   ),
   mutant(

@@ -142,7 +142,6 @@ async function update(t: Deno.TestContext, versions: Versions): Promise<void> {
     ];
     const run = (line: string) =>
       ctl([...line.split(" "), ...access], released);
-    // It reads `hostsStages` and `level` before it sends such a pipeline.
     const ticks = chain("ticks", {
       in: { connector: { generate: { count: 1 } } },
       out: { connector: "log", on_error: "block" },
@@ -150,7 +149,6 @@ async function update(t: Deno.TestContext, versions: Versions): Promise<void> {
     writeFileSync(`${folder}/ticks.yaml`, JSON.stringify(ticks));
     const { code, stderr } = await run("apply -f ticks.yaml");
     assertEquals(code, 0, stderr);
-    // With these flags, it sends the id in `guardedId` and in `secondGuardedId`.
     for (const flag of ["--freeze", "--app-role=app"]) {
       const { stderr } = await run(`cutover ticks ${flag}`);
       assertStringIncludes(stderr, '"ticks"');

@@ -65,7 +65,7 @@ testOrSkip(
 );
 
 // This one needs no Git history.
-Deno.test("a function behind a source without types keeps the digest of 0.1.3", () => {
+Deno.test("a function behind a source without types keeps its digest", () => {
   const plan = linePlan("p", [orders, { function: { code } }, book]);
   assertEquals(
     digestOf(hostedStages(plan)[0], plan),

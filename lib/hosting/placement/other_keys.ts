@@ -96,8 +96,6 @@ export class OtherKeys implements OtherKeysPort {
 
   /** Without a lease, this router cannot learn that another one is gone. */
   #waitsFor(id: number, error: unknown): boolean {
-    // A router of the previous release shares its keys only when they are fetched.
-    if (hasCode(error, Code.Unimplemented)) return false;
     if (hasCode(error, Code.FailedPrecondition)) return true;
     const { nodeId, leaseLeftMs } = this.#parts, own = this.#nodeOf(nodeId);
     return this.#nodeOf(id)?.expired === false &&

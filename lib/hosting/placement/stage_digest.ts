@@ -15,7 +15,7 @@ export function digestOf(stage: HostedStage, plan: Plan): string {
   return known;
 }
 
-/** The settings in the form from which a router of 0.1.3 makes the same digest. */
+/** The settings in the form that routers compare. It must not change, or two versions would pass no calls to each other. */
 function formOf(stage: HostedStage, plan: Plan): object {
   if (stage.kind !== "function") return stage;
   const { onError, keptForConfig, pipelineId, stageId, ...settings } = stage;

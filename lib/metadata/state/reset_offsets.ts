@@ -41,7 +41,7 @@ export function resetOffsets(
       : refuse(
         Code.NotFound,
         "partition",
-        `must be a partition of "${sourceId}" of which something was committed`,
+        `must be a partition of "${sourceId}" that has an offset (fresh events have no offset)`,
         partition,
       );
   }
@@ -49,7 +49,7 @@ export function resetOffsets(
     return refuse(
       Code.NotFound,
       "source_id",
-      "must name a source of which something was committed",
+      "must name a source that has an offset (fresh events have no offset)",
       sourceId,
     );
   }

@@ -131,7 +131,6 @@ export const methodNames: Readonly<
   "conveyor.checkpoint.CheckpointService": {
     CommitOffset: bySource,
     HoldOffset: bySource,
-    NoteTurn: bySource,
     GetSourceOffset: bySourceAndReader,
     ReportWatermark: {
       fields: { "watermark.sourceId": "name" },
@@ -185,14 +184,14 @@ export const methodNames: Readonly<
     },
   },
   "conveyor.router.SourceAdmin": {
-    ...allOf(byPipeline, "AcceptGaps", "Recopy", "Trigger", "Verify"),
-    Cutover: {
-      fields: {
-        pipelineId: "pipeline",
-        guardedId: "pipeline?",
-        secondGuardedId: "pipeline?",
-      },
-    },
+    ...allOf(
+      byPipeline,
+      "AcceptGaps",
+      "Cutover",
+      "Recopy",
+      "Trigger",
+      "Verify",
+    ),
   },
   "conveyor.router.LetterSpares": allOf(
     clusterWide,

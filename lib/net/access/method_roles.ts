@@ -56,7 +56,6 @@ export const methodRoles: Readonly<
     GetGroupOffsets: allRoles,
     GetPipelineCheckpoints: workers,
     HoldOffset: sidecars,
-    NoteTurn: sidecars,
     SkipRefusedRecords: nodes,
     ResetSourceOffset: operators,
     ResetSourceToTime: operators,

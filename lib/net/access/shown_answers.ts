@@ -209,7 +209,7 @@ interface Watermarks {
   readonly currentGlobalWatermark?: Watermark | undefined;
 }
 
-/** A router finds the global watermark among the sources in reach. A router of 0.1.3 takes all sources. */
+/** Leaves out the watermarks of sources out of reach, also a global one. */
 export function watermarks<Answer extends Watermarks>(
   answer: Answer,
   reach: Reach,

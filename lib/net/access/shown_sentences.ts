@@ -31,8 +31,8 @@ export function shownProcess(
 }
 
 /**
- * The sentences in which 0.1.3 names what a pipeline's file does not. Its processes write them until they are updated,
- * and its dead letters and ended problems keep them. A form without a name has a list. No later version adds a form.
+ * Stored dead letters and ended problems can have these sentences, which name what a pipeline's file does not. A form
+ * without a name has a list. No code writes such a sentence, so the forms are complete.
  */
 const releasedForms: readonly RegExp[] = [
   /(?:In the pod of|Cannot pass the call through) sidecar "(.*?)": /g,

@@ -1,6 +1,6 @@
 /** Lets a server refuse a call by its headers, before it reads a message. */
 import type { Code } from "../../base/errors.ts";
-import { grpc } from "../runtime/grpc.ts";
+import type { grpc } from "../runtime/grpc.ts";
 import { replaceMethod } from "../runtime/replace_method.ts";
 
 export interface ArrivedCall {
@@ -14,7 +14,6 @@ export interface ArrivedCall {
 export interface Refusal {
   readonly code: Code;
   readonly message: string;
-  readonly trailers: Readonly<Record<string, string>>;
 }
 
 /** A gate for `RpcServer`. `refusalOf` returns undefined for a call that is served, and must not throw. */
@@ -34,12 +33,8 @@ export function headerGate(
             header: (name) => headers.get(name)[0]?.toString(),
           });
           if (!refusal) return listener.onReceiveMetadata(headers);
-          const metadata = new grpc.Metadata();
-          for (const [name, value] of Object.entries(refusal.trailers)) {
-            metadata.set(name, value);
-          }
           const code = refusal.code as number;
-          call.sendStatus({ code, details: refusal.message, metadata });
+          call.sendStatus({ code, details: refusal.message });
         },
       }));
     return call as grpc.ServerInterceptingCall;

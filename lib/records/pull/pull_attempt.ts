@@ -311,13 +311,13 @@ export class PullAttempt implements Attempt, SourceListener {
  * number that it may use. `next` follows the committed offset.
  */
 export function freshPosition(
-  { sourceId, partition = 0, consumerId }: PullTarget,
+  { sourceId, partition = 0 }: PullTarget,
   intake: PullPorts["intake"],
   session: PullSession,
   next: bigint,
 ): bigint {
   // After a restore, this router knows numbers above the offset and above the checkpoint.
-  const { lastNumber = -1n } = intake.numbers(sourceId, partition, consumerId);
+  const lastNumber = intake.lastNumber(sourceId, partition);
   // Rejected numbers never come again, so they must not hold the offset back.
   session.giveUp?.({ sourceId, partition, first: 0n, last: 2n ** 64n - 1n });
   return lastNumber < next ? next : lastNumber + 1n;

@@ -58,7 +58,6 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
     & TenureParts["intake"]
     & Pick<TenureParts, "repairer">;
   readonly lateWrites: LateWrites;
-  readonly beforeRead?: TenureParts["beforeRead"];
   readonly clock: Clock;
   /** Limits of the node. */
   readonly flow: FlowOptions;

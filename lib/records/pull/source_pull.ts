@@ -89,7 +89,7 @@ export interface Attempt {
 
 /** The dependencies of pulls. */
 export interface PullPorts {
-  readonly intake: Pick<Flow, "openSource" | "numbers">;
+  readonly intake: Pick<Flow, "openSource" | "lastNumber">;
   readonly channels: PullChannels;
   readonly progress: PullProgress;
   readonly scheduler: Scheduler;

@@ -18,7 +18,7 @@ import type {
 } from "../../../proto/messages/tail.ts";
 import { type Method, rawMethod } from "../../../proto/service.ts";
 import { recordTailService, registryService } from "../../../proto/services.ts";
-import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
 import {
@@ -214,19 +214,13 @@ export class Processes {
     return this.#parts.own.letters.jobs;
   }
 
-  /** A router that lacks the method has no jobs. */
   async replays(
     nodeId: number,
     filter: DeadLetterFilter,
     context: Pick<CallContext, "signal" | "reach">,
   ): Promise<readonly ReplayJob[]> {
     const { letters } = this.#parts.own;
-    try {
-      return (await letters.listReplays(at(nodeId, { filter }), context)).jobs;
-    } catch (error) {
-      if (hasCode(error, Code.Unimplemented)) return [];
-      throw error;
-    }
+    return (await letters.listReplays(at(nodeId, { filter }), context)).jobs;
   }
 
   search(

@@ -17,7 +17,6 @@ import { Code, hasCode, invalidArgument } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { commandLevel } from "../../metadata/state/command_levels.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { configOf, storedPlan } from "../../plan/stored_plan.ts";
 import type { ClusterLags } from "../cluster_lags.ts";
@@ -234,13 +233,11 @@ export class AdminHandler implements AdminHandlers {
       hostedStagesMax: BigInt(this.hosted.bounds.hostedStagesMax),
       functionsMax: BigInt(this.hosted.bounds.functionsMax),
     };
-    // Clients of 0.1.3 read `hostsStages` and `level`, and refuse a pipeline that needs a higher level.
-    const known = { hostsStages: true, level: commandLevel, hostedBounds };
-    if (pipeline === undefined) return { found: false, ...known };
+    if (pipeline === undefined) return { found: false, hostedBounds };
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     return {
       found: true,
-      ...known,
+      hostedBounds,
       config: configFor(context, fileOf(pipeline)),
       status: await this.#statusOf(
         pipeline,

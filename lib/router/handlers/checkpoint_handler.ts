@@ -45,7 +45,7 @@ import {
 } from "./source_offsets_answer.ts";
 import { SourceResets } from "./source_resets.ts";
 
-/** Begins the service ids of checkpoints that routers of 0.1.3 write and read. */
+/** A stored state can have checkpoints of turns, whose service ids begin with this. Users cannot take these ids. */
 export const turnKeysPrefix = "conveyor-turns/";
 
 /** The flow that has the offsets. */
@@ -57,7 +57,9 @@ export interface HoldingSidecars {
   skipRefused(request: SkipRefusedRecordsRequest, reach?: Reach): Promise<void>;
 }
 
-type CheckpointHandlers = Required<Handlers<CheckpointServiceMethods>>;
+type CheckpointHandlers = Required<
+  Handlers<Omit<CheckpointServiceMethods, "noteTurn">>
+>;
 
 export class CheckpointHandler implements CheckpointHandlers {
   readonly #replicated: ReplicatedState;
@@ -116,9 +118,6 @@ export class CheckpointHandler implements CheckpointHandlers {
     );
     return {};
   };
-
-  /** A sidecar of 0.1.3 repeats this call until it gets an answer. */
-  noteTurn: CheckpointHandlers["noteTurn"] = () => ({});
 
   getSourceOffset: CheckpointHandlers["getSourceOffset"] = async (
     { sourceId, partition, pipelineId, includeCursors },

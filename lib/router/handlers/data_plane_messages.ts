@@ -20,12 +20,6 @@ import { unreadable } from "./batch_in.ts";
 
 const codec = sidecarDataService.methods.pushRecords.response;
 
-/** Records that another process sends to a stage. */
-export interface ReceivedHandover extends Handover {
-  /** True if the request has the history of a dead letter. */
-  readonly isReplay: boolean;
-}
-
 /**
  * Writes the acks of records in `intake` whose result has become known. `noPipeline` is the reason
  * for the source if no pipeline takes them.
@@ -94,7 +88,7 @@ export function receivedMessage(intake: InboundBatch): Uint8Array {
 }
 
 /** Reads the records and the target stage of a serialized ReceiveRecordsRequest. */
-export function handoverIn(bytes: Uint8Array): ReceivedHandover {
+export function handoverIn(bytes: Uint8Array): Handover {
   try {
     const reader = new WireReader(bytes);
     let pipelineId = "";
@@ -103,7 +97,6 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
     const lineages: number[] = [];
     const checksums: number[] = [];
     const traceparents = new Map<number, string>();
-    let isReplay = false;
     while (reader.pos < reader.end) {
       const tag = reader.tag();
       if (tag === 0x0a) pipelineId = reader.string();
@@ -118,9 +111,6 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
       } else if (tag === checksumsTag) {
         const last = reader.delimited();
         while (reader.pos < last) checksums.push(reader.uint32());
-      } else if (tag === replayedTag) {
-        reader.bytes();
-        isReplay = true;
       } else if (tag === traceparentsTag) {
         traceparents.set(...entryIn(reader.bytes()));
       } else reader.skip(tag & 7, tag >>> 3);
@@ -133,7 +123,6 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
       end,
       lineages: lineages.length === 0 ? undefined : Float64Array.from(lineages),
       ...checksums.length > 0 && { checksums: Uint32Array.from(checksums) },
-      isReplay,
       ...traceparents.size > 0 && { traceparents },
     };
   } catch (error) {
@@ -143,7 +132,6 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
 
 /** Field 20, packed. */
 const lineagesTag = 20 << 3 | 2;
-const replayedTag = 21 << 3 | 2;
 const traceparentsTag = 22 << 3 | 2;
 const checksumsTag = 23 << 3 | 2;
 

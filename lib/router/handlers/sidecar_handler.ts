@@ -40,7 +40,7 @@ import { nameFrom, requestIdOf } from "./request_id.ts";
 import { hasOtherLimits, newerThan, requireHeld } from "./sidecar_holder.ts";
 import { asTold, changedHealth, knowsAll, leaseOf } from "./sidecar_reports.ts";
 import { sidecarOf } from "./sidecar_request.ts";
-import { shareOf, withSafeRelays } from "./sidecar_share.ts";
+import { shareOf, withoutOtherSidecars } from "./sidecar_share.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import { memoized } from "../../base/memoized.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
@@ -316,8 +316,8 @@ export class SidecarHandler {
     placed: MessageInit<PipelineAssignment>,
     reach: Reach | undefined,
   ): MessageInit<PipelineAssignment> {
-    const { pipelines, sidecars } = this.#replicated.state;
-    const assignment = withSafeRelays(placed, sidecars, reach === undefined);
+    const { pipelines } = this.#replicated.state;
+    const assignment = reach ? withoutOtherSidecars(placed) : placed;
     const pipeline = pipelines.get(assignment.pipelineId ?? "");
     return pipeline === undefined
       ? assignment

@@ -10,7 +10,6 @@ import type {
   RouterSources,
 } from "../../../proto/messages/sidecar.ts";
 import type { HeldAssignment } from "../../metadata/state/assignments.ts";
-import type { SidecarsView } from "../../metadata/state/sidecars.ts";
 import type { Reach } from "../../net/access/reach.ts";
 
 export interface SidecarShare {
@@ -36,22 +35,11 @@ export function shareOf(
   return { held, ...names.length > 0 && { routerSources: { serviceNames } } };
 }
 
-/** A sidecar of 0.1.3 relays records with its own token. So only sidecars with a node token learn of each other in this way. */
-export function withSafeRelays(
+/** For a limited sidecar, which must not learn of sidecars out of its reach. */
+export function withoutOtherSidecars(
   assignment: MessageInit<PipelineAssignment>,
-  sidecars: Pick<SidecarsView, "get">,
-  hasNodeToken: boolean,
 ): MessageInit<PipelineAssignment> {
-  type Stage = NonNullable<typeof assignment.stages>[number];
-  const isSafe = ({ remoteSidecar }: Stage) =>
-    remoteSidecar === undefined || hasNodeToken &&
-      sidecars.get(remoteSidecar.sidecarId ?? "")?.secret === undefined;
-  const { stages = [] } = assignment;
-  if (stages.every(isSafe)) return assignment;
-  return {
-    ...assignment,
-    stages: stages.map((stage) =>
-      isSafe(stage) ? stage : { ...stage, remoteSidecar: undefined }
-    ),
-  };
+  const stages = (assignment.stages ?? [])
+    .map((stage) => ({ ...stage, remoteSidecar: undefined }));
+  return { ...assignment, stages };
 }

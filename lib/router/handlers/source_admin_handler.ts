@@ -85,18 +85,12 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     given: CutoverRequest,
     context: CallContext,
   ): AsyncGenerator<MessageInit<CutoverResponse>> {
-    // Clients of 0.1.3 send the id in a guarded field if the request has certain options.
-    const id = given.secondGuardedId || given.guardedId ||
-      given.pipelineId;
-    const { check, verify } = given, { signal } = context;
+    const { pipelineId: id, check, verify } = given, { signal } = context;
     if (!["", "during", "before"].includes(verify)) {
       throw invalidArgument("verify", 'must be "during" or "before"', verify);
     }
     const plan = await this.#planOf(id, signal);
-    const request = storedPlace(this.#replicated.state, {
-      ...given,
-      pipelineId: id,
-    });
+    const request = storedPlace(this.#replicated.state, given);
     const { pipelineId } = request;
     if (!check) audit(context, "cutover", { pipeline: id });
     const setEnabled = async (enabled: boolean): Promise<void> => {

@@ -19,7 +19,7 @@ import { PushReceiver, type PushWire } from "./push_receiver.ts";
 
 export type RecordIntakePort = Pick<
   Flow,
-  "openSource" | "requestCredits" | "heldPartitions" | "numbers"
+  "openSource" | "requestCredits" | "heldPartitions"
 >;
 
 /** The methods for pushing. The messages of the stream stay bytes. */
@@ -82,11 +82,9 @@ export class SourceHandler implements Required<Handlers<PushMethods>> {
     const { sourceId, pipelineId, requestedCredits } = request;
     requiredString("source_id", sourceId);
     const name = progressName(sourceId, pipelineId);
-    const { partitions, producerId, numberedPartition } = request;
-    // A client of 0.1.3 asks for numbers for its fresh events. If it hears of another producer, it uses its fresh partition.
-    const heldPartitions = numberedPartition !== undefined
-      ? partitions
-      : await this.#intake.heldPartitions(name, partitions, producerId);
+    const { partitions, producerId } = request;
+    const heldPartitions = await this.#intake
+      .heldPartitions(name, partitions, producerId);
     const { granted, available, expiresInMs, level } = this.#intake
       .requestCredits(sourceId, Number(requestedCredits), pipelineId);
     return {
@@ -95,8 +93,6 @@ export class SourceHandler implements Required<Handlers<PushMethods>> {
       expiresInMs: BigInt(Math.ceil(expiresInMs)),
       currentPressure: level,
       heldPartitions,
-      ...numberedPartition !== undefined &&
-        this.#intake.numbers(name, numberedPartition, producerId),
     };
   }
 }

@@ -2,11 +2,7 @@
  * Starts and lists the replays of this router. A job belongs to the router that took the call, wherever its dead
  * letters are. Before it starts, it finds them, and refuses to overwrite newer data without a confirmation.
  */
-import {
-  exactAnswers,
-  idParts,
-  idsIn,
-} from "../../../clients/letter_searches.ts";
+import { idParts, idsIn } from "../../../clients/letter_searches.ts";
 import type {
   DeadLetter,
   DeadLetterFilter,
@@ -141,7 +137,7 @@ export class ReplayJobs {
 
   async #find(search: Search, signal: AbortSignal): Promise<DeadLetterGroup[]> {
     const answers = this.#parts.holders.search(search, signal);
-    const all = await Array.fromAsync(exactAnswers(search, answers));
+    const all = await Array.fromAsync(answers);
     return all.flatMap(({ groups }) => groups);
   }
 

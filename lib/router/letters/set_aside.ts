@@ -157,16 +157,6 @@ function missing(
   answers: readonly Answer[],
   reach: Reach | undefined,
 ): ConveyorError {
-  const [old] = failuresIn(answers, Code.Unimplemented);
-  if (old) {
-    return refusal(
-      request,
-      `${
-        shownProcess(old.place, reach)
-      } may hold it, but its version cannot set records aside. Upgrade it, or set "on_error: dead_letter" on the stage`,
-      Code.FailedPrecondition,
-    );
-  }
   const [silent] = failuresIn(answers);
   if (silent) {
     return refusal(

@@ -125,10 +125,6 @@ export function holderChoices(
 }
 
 /** True if dead letters must wait when no router takes their spares. */
-export function needsSpares(
-  self: number,
-  { voters }: SpareRouters,
-  hasOldRouter: boolean,
-): boolean {
-  return !hasOldRouter && voters.some((id) => id !== self);
+export function needsSpares(self: number, { voters }: SpareRouters): boolean {
+  return voters.some((id) => id !== self);
 }

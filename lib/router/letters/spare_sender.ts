@@ -157,19 +157,15 @@ export class SpareSender {
       this.#routers,
     )
       .sort((a, b) => Number(a === failed) - Number(b === failed));
-    let hasOldRouter = false;
     for (const id of choices) {
       try {
         return await this.#moveTo(id);
       } catch (error) {
-        hasOldRouter ||= hasCode(error, Code.Unimplemented);
         reasons.push(`router ${id}: ${messageOf(error)}`);
       }
     }
     this.#parts.signal.throwIfAborted();
-    if (needsSpares(nodeId, this.#routers, hasOldRouter)) {
-      throw noHolder(reasons);
-    }
+    if (needsSpares(nodeId, this.#routers)) throw noHolder(reasons);
     spares.follow(undefined);
     await counts.reportSpares(undefined);
     const untilMs = clock.monotonicMs() + sparelessRetryMs;

@@ -120,7 +120,7 @@ export class OwnerGate implements ServiceHost {
 
   #isOwnerOrMember(need: OwnerNeed, call: CallContext): boolean {
     if (this.#isOwner(call) || this.#isMember(call)) return true;
-    // A member of the last release has no secret, and a member that changes over to tokens sends its token.
+    // A member that changes over to tokens has no secret, and sends its token.
     return need !== "always" && this.#parts.members.hasSecretDigest(undefined);
   }
 

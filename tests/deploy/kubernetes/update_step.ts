@@ -12,21 +12,17 @@ import { Site } from "./site.ts";
 import { hooksPort, Traffic } from "./traffic.ts";
 
 const manifest = "docs/deploy/kubernetes.yaml";
-
-/** The step of the changelog. */
-const waivers = ["CONVEYOR_TOKENS", "CONVEYOR_TLS"].map((name) => ({
-  name,
-  value: "disabled",
-}));
+const secret = "conveyor-router-access";
 
 export async function update(cluster: Cluster): Promise<void> {
   await using site = await prepare(cluster, "released");
   const { routers } = site;
   const old = await sh(`git show ${lastRelease}:${manifest}`);
+  const operator = await createAccess(routers);
   await applyManifest(site, old, await cluster.loadRelease(lastRelease));
-  await applyPipelines(site);
+  await applyPipelines(site, operator);
   await site.expect("planned", async () => {
-    await applyManifest(site, old, cluster.image, waivers);
+    await applyManifest(site, old, cluster.image);
   });
   assertEquals((await routers.members()).map(({ id }) => id), [1, 2, 3]);
   await loseOne(site);
@@ -37,16 +33,9 @@ export async function update(cluster: Cluster): Promise<void> {
 export async function adopt(cluster: Cluster): Promise<void> {
   await using site = await prepare(cluster, "adopted");
   const { routers } = site;
-  const folder = await sh("mktemp -d -p /run");
-  await createFolders(`${folder}/access`, []);
-  const secret = "conveyor-router-access";
-  await routers.kubectl(
-    `create secret generic ${secret} --from-file=${folder}/access/routers`,
-  );
+  const operator = await createAccess(routers);
   await applyManifest(site, Deno.readTextFileSync(manifest), cluster.image);
-  const operator = Deno.readTextFileSync(`${folder}/access/operator/token`)
-    .trim();
-  await applyPipelines(site, `--bearer-token ${operator}`);
+  await applyPipelines(site, operator);
   await site.expect("planned", async () => {
     await routers.upgrade(
       { shortNames: true, access: { secret } },
@@ -56,6 +45,16 @@ export async function adopt(cluster: Cluster): Promise<void> {
   });
   assertEquals((await routers.members()).map(({ id }) => id), [1, 2, 3]);
   await sh(`kubectl delete namespace ${routers.namespace} --wait=false`);
+}
+
+/** Makes the secret that the manifest needs. Returns the operator's token. */
+async function createAccess(routers: Routers): Promise<string> {
+  const folder = await sh("mktemp -d -p /run");
+  await createFolders(`${folder}/access`, []);
+  await routers.kubectl(
+    `create secret generic ${secret} --from-file=${folder}/access/routers`,
+  );
+  return Deno.readTextFileSync(`${folder}/access/operator/token`).trim();
 }
 
 async function prepare(cluster: Cluster, namespace: string): Promise<Site> {
@@ -75,7 +74,6 @@ async function applyManifest(
   { routers, traffic }: Site,
   text: string,
   image: string,
-  variables: readonly object[] = [],
 ): Promise<void> {
   const objects = parseAllDocuments(text).map((each) => each.toJS())
     .filter(({ metadata }) => metadata.name !== "conveyor-clients");
@@ -84,7 +82,6 @@ async function applyManifest(
   container.image = image;
   container.resources.requests.cpu = "250m";
   container.env.push(
-    ...variables,
     ...Object.entries(env).map(([name, secretKeyRef]) => ({
       name,
       valueFrom: { secretKeyRef },
@@ -108,11 +105,11 @@ async function applyManifest(
   await routers.settled();
 }
 
-async function applyPipelines(site: Site, flags = ""): Promise<void> {
+async function applyPipelines(site: Site, token: string): Promise<void> {
   const files = Traffic.files("${env:PG_URL}");
   await site.routers.exec(
     1,
-    `deno run -A clients/ctl/main.ts apply -f - ${flags}`,
+    `deno run -A clients/ctl/main.ts apply -f - --bearer-token ${token}`,
     Object.values(files).join("---\n"),
   );
   await until(async () => await site.traffic.server.count("ticks") > 40, 500);

@@ -1,5 +1,4 @@
 /** CheckpointService. */
-import { TurnStep } from "../../../proto/messages/checkpoint.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { checkpointBytesMax } from "../../../lib/metadata/limits.ts";
 import { adminService, checkpointService } from "../../../proto/services.ts";
@@ -76,8 +75,7 @@ export const progressWalks: readonly Walk[] = [
       await here.refuses(Code.InvalidArgument, progress.commitOffset, {});
       await here.refuses(Code.InvalidArgument, progress.reportWatermark, {});
       await here.refuses(Code.InvalidArgument, progress.getSourceOffset, {});
-      const turn = { sourceId, step: TurnStep.Begin };
-      await there.answers(progress.noteTurn, turn, { doubt: "" });
+      await there.refuses(Code.Unimplemented, progress.noteTurn, { sourceId });
     },
   },
   {

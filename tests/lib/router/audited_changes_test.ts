@@ -17,7 +17,7 @@ const withoutLine = [
   /\/(CommitOffset|CommitGroupOffset|ReportWatermark|SaveCheckpoint)$/,
   // The work of routers and sidecars.
   /^(StagePlacement|LetterSpares|Founding|RaftTransport|PodServices|Sidecar\w+)\//,
-  /\/(HoldOffset|NoteTurn|Keep|Propose|ReadIndex|RenewLeases)$/,
+  /\/(HoldOffset|Keep|Propose|ReadIndex|RenewLeases)$/,
 ];
 
 Deno.test("each rpc and each post of the dashboard is a listed change, or needs no line", () => {

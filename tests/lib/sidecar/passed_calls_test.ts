@@ -18,7 +18,7 @@ import { rawMethod } from "../../../proto/service.ts";
 import { podService, sinkService } from "../../../proto/services.ts";
 
 const { passCall } = podService.methods;
-const { writeBatch, flush, getCapacity } = sinkService.methods;
+const { writeBatch, getCapacity } = sinkService.methods;
 const { signal } = new AbortController();
 const localEndpoint = "http://localhost:1";
 
@@ -85,20 +85,19 @@ Deno.test("the caller learns that a service has a new connection", async () => {
   const { service, send, incarnation } = podWith();
   const before = incarnation();
   await send();
-  await send(flush.path);
+  await send(getCapacity.path);
   assertEquals(incarnation(), before);
   service.connection++;
-  await send(flush.path);
+  await send(getCapacity.path);
   assertNotEquals(incarnation(), before);
 });
 
-Deno.test("a sidecar that stops passes a flush, but no records", async () => {
+Deno.test("a sidecar that stops passes no call", async () => {
   const { service, passed, send } = podWith();
   await passed.drain(0);
   await assertUnsent(send);
-  await send(getCapacity.path);
-  await send(flush.path);
-  assertEquals(service.calls, 2);
+  await assertUnsent(() => send(getCapacity.path));
+  assertEquals(service.calls, 0);
 });
 
 /** The error of a real call that its server ends in this way. */

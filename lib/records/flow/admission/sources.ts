@@ -14,7 +14,6 @@ import {
   housekeepingMs,
   partitionReserveShare,
 } from "../../limits.ts";
-import type { CreditResponse } from "../../../../proto/messages/source.ts";
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import type {
@@ -55,8 +54,6 @@ export class Source implements TakenSource {
     yield* this.sparse.values();
   }
 }
-
-export type UsedNumbers = Pick<CreditResponse, "lastNumber" | "ownFrom">;
 
 export class Sources {
   readonly #context: FlowContext;
@@ -256,13 +253,9 @@ export class Sources {
     this.#find(name, partition)?.resumeAt(next);
   }
 
-  /** Says which numbers of a partition are used, as CreditResponse does. */
-  numbers(name: string, partition: number, producerId: string): UsedNumbers {
-    const window = this.#find(name, partition);
-    if (window === undefined || window.last < 0n) return {};
-    const { last: lastNumber, ownFrom, producer } = window;
-    const isOwn = producer?.producerId === producerId && ownFrom <= lastNumber;
-    return isOwn ? { lastNumber, ownFrom } : { lastNumber };
+  /** The highest number of a partition in memory, including records in flight. -1 if it has none. */
+  lastNumber(name: string, partition: number): bigint {
+    return this.#find(name, partition)?.last ?? -1n;
   }
 
   #find(name: string, partition: number): PartitionWindow | undefined {

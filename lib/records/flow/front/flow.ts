@@ -52,7 +52,7 @@ import {
   type SourceOpening,
   SourceSession,
 } from "../admission/source_session.ts";
-import { Sources, type UsedNumbers } from "../admission/sources.ts";
+import { Sources } from "../admission/sources.ts";
 import { SourceHolds } from "../admission/source_holds.ts";
 import { StageEntry } from "../admission/stage_entry.ts";
 import { Views } from "../views.ts";
@@ -347,9 +347,9 @@ export class Flow implements AsyncDisposable {
     this.#sources.resumesAt(sourceId, partition, next);
   }
 
-  /** Says which sequence numbers of a partition are used. */
-  numbers(name: string, partition: number, producerId: string): UsedNumbers {
-    return this.#sources.numbers(name, partition, producerId);
+  /** The highest sequence number of a partition in memory, or -1. */
+  lastNumber(name: string, partition: number): bigint {
+    return this.#sources.lastNumber(name, partition);
   }
 
   /** As `Replayer.replayFirst`. */

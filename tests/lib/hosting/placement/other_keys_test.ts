@@ -35,14 +35,10 @@ Deno.test("records wait for a silent router only while both routers have a lease
   assertEquals(await outcome(Code.Unavailable, { leaseMs: 0 }), "passes");
 });
 
-Deno.test("records do not wait for a router of the last release", async () => {
-  assertEquals(await outcome(Code.Unimplemented), "passes");
-});
-
 Deno.test("records wait until all routers know their router", async () => {
   assertEquals(await outcome(Code.FailedPrecondition, { leaseMs: 0 }), waits);
   assertEquals(
-    await outcome(Code.Unimplemented, { ids: [2] }),
+    await outcome(Code.Unavailable, { ids: [2] }),
     "Router 1 has no lease, so the other routers do not see its keys",
   );
 });

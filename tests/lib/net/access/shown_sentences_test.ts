@@ -40,7 +40,7 @@ Deno.test("shownSentence() never changes the text of a service", () => {
   assertEquals(texts.map((text) => shownSentence(text, reach)), texts);
 });
 
-Deno.test("shownSentence() withholds what 0.1.3 has written about others", () => {
+Deno.test("shownSentence() withholds what a stored text says about others", () => {
   const ofOne = [
     'UNAVAILABLE: In the pod of sidecar "NAME": no answer',
     'Cannot pass the call through sidecar "NAME": no answer',

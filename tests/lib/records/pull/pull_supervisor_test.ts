@@ -63,7 +63,7 @@ async function pulling(
         isReplaced: () => false,
         repair: () => Promise.resolve(true),
       },
-      numbers: () => ({}),
+      lastNumber: () => -1n,
       openSource: () => {
         throw new ConveyorError(Code.Unavailable, "nothing is taken");
       },

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import {
   shareOf,
-  withSafeRelays,
+  withoutOtherSidecars,
 } from "../../../../lib/router/handlers/sidecar_share.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 import {
@@ -10,10 +10,10 @@ import {
   sidecarNamed,
 } from "../../../fixtures/state/machine.ts";
 
-function placedAtShop(archive: object) {
+function placedAtShop() {
   const machine = new Machine();
   machine.run({ registerSidecar: sidecarNamed("a", ["shop"]) });
-  machine.run({ registerSidecar: sidecarNamed("b", ["enrich"], archive) });
+  machine.run({ registerSidecar: sidecarNamed("b", ["enrich"]) });
   for (const pipelineId of ["audit", "shop"]) {
     machine.run({
       createPipeline: { pipelineId, config: orders, enabled: true },
@@ -23,7 +23,7 @@ function placedAtShop(archive: object) {
 }
 
 Deno.test("shareOf() leaves out a pipeline out of reach, and names the pod's source that it reads", () => {
-  const { placed } = placedAtShop({});
+  const { placed } = placedAtShop();
   assertEquals(shareOf(placed, reachOf("shop")), {
     held: [placed[1]!],
     routerSources: { serviceNames: ["shop"] },
@@ -31,15 +31,12 @@ Deno.test("shareOf() leaves out a pipeline out of reach, and names the pod's sou
   assertEquals(shareOf(placed, reachOf("*")), { held: placed });
 });
 
-Deno.test("withSafeRelays() names another sidecar only if both have a node token", () => {
-  const relays = (other: object, hasNodeToken: boolean) => {
-    const { placed: [held], state } = placedAtShop(other);
-    return withSafeRelays(held!.assignment, state.sidecars, hasNodeToken)
-      .stages!.flatMap(({ remoteSidecar }) => remoteSidecar?.sidecarId ?? []);
-  };
-  assertEquals(relays({}, true), ["b"]);
-  assertEquals(relays({}, false), []);
-  assertEquals(relays({ secret: "s", only: "*" }, true), []);
+Deno.test("withoutOtherSidecars() names no other sidecar", () => {
+  const { assignment } = placedAtShop().placed[0]!;
+  const others = ({ stages }) =>
+    stages.flatMap(({ remoteSidecar }) => remoteSidecar?.sidecarId ?? []);
+  assertEquals(others(assignment), ["b"]);
+  assertEquals(others(withoutOtherSidecars(assignment)), []);
 });
 
 Deno.test("shareOf() names no source of another pod", () => {

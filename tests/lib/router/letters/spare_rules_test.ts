@@ -74,12 +74,7 @@ Deno.test("holderChoices() prefers the holder, then voters, then the next higher
   assertEquals(holderChoices(2, 5, routers), [5, 3, 1, 4]);
 });
 
-Deno.test("needsSpares() is false for the only voter, and beside a router that knows no spares", () => {
-  const needs = (voters: number[], hasOld: boolean) =>
-    needsSpares(1, { live: [], voters }, hasOld);
-  assertEquals([needs([1, 2], false), needs([1], false), needs([1, 2], true)], [
-    true,
-    false,
-    false,
-  ]);
+Deno.test("needsSpares() is false for the only voter", () => {
+  const needs = (voters: number[]) => needsSpares(1, { live: [], voters });
+  assertEquals([needs([1, 2]), needs([1])], [true, false]);
 });
