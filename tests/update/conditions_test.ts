@@ -1,11 +1,6 @@
-/**
- * Goal: conditions give the values and bounds of the last release, except as `isIntended` says. This also guards the
- * private members of the CEL library.
- */
+/** Goal: conditions give the values and bounds of the last release. This also guards the private members of the CEL library. */
 import { assert, assertEquals } from "@std/assert";
 import * as expressions from "../../lib/records/pipeline/expression.ts";
-import { environment } from "../../lib/records/pipeline/expression_environment.ts";
-import { childrenOf } from "../../lib/records/pipeline/expression_tree.ts";
 import * as readers from "../../lib/records/pipeline/record_reader.ts";
 import * as views from "../../proto/record_view.ts";
 import { viewOf } from "../fixtures/flow/pipelines.ts";
@@ -36,29 +31,20 @@ async function released(): Promise<typeof current> {
 }
 
 /** Gives the outcome of an expression for the reader's record. */
-type Read = (expression, record, version: typeof current) => string;
-
-const readReleased: Read = (expression, record, { failureText }) => {
-  record.failure = record.undecided = record.emptyAsZero = undefined;
-  const value = expression.test(record);
-  const failure = record.undecided ?? record.failure;
-  if (value === undefined) return `fails: ${failureText(failure)}`;
-  return failure || record.emptyAsZero
-    ? `${value}, with a warning`
-    : `${value}`;
-};
-
-const readCurrent: Read = (expression, record, { failureText }) => {
+function outcomeOf(
+  expression,
+  record,
+  { failureText }: typeof current,
+): string {
   const value = expression.test(record) ?? "missing";
   return typeof value === "object"
     ? `fails: ${failureText(value)}`
     : `${value}`;
-};
+}
 
 /** All expressions share one reader, as the edges of a stage do. */
 function outcomes(
   version: typeof current,
-  read: Read,
   sources: readonly string[],
   batch: Uint8Array,
 ): { source: string; record: number; outcome: string }[] {
@@ -72,52 +58,10 @@ function outcomes(
       record,
       outcome: (result.kind === "refused"
         ? `refused: ${result.reason}`
-        : read(result.expression, reader.expressionRecord, version))
+        : outcomeOf(result.expression, reader.expressionRecord, version))
         .replaceAll("google.protobuf.", ""),
     }));
   }).flat();
-}
-
-const newFailure =
-  /a number, not a boolean|a boolean, not a number|not a time.*order of texts/;
-
-/** True if a part has such a failure. The message of the whole can be that of another part. */
-function hasNewFailure(source: string, batch: Uint8Array, record: number) {
-  const nodes = [environment.parse(source).ast];
-  for (const node of nodes) nodes.push(...childrenOf(node));
-  const parts = nodes.map(({ start, end }) => source.slice(start, end));
-  return outcomes(current, readCurrent, parts, batch)
-    .some((each) => each.record === record && newFailure.test(each.outcome));
-}
-
-function isIntended(source: string, old: string, now: string): boolean {
-  const fails = now.startsWith("fails");
-  // The release compared a number with a boolean, and two times as texts, without a warning.
-  if (newFailure.test(now)) return true;
-  // A missing field no longer ends these calls.
-  const goesOn = /\b(has|filter|exists_one|map)\(/.test(source);
-  if (goesOn && /No such key|null/.test(old)) return true;
-  // A text as another value, and an empty text as 0, fail if they decide.
-  if (old.endsWith("warning")) return fails || old.startsWith(now);
-  if (!old.startsWith("fails")) return false;
-  // Of several errors, the release reports any. Now a failure counts before a missing field.
-  const hasSeveral = /&&|\|\||\.(all|exists)\(/.test(source);
-  const reason = old.split(" failed: ")[1]!;
-  if (now === "missing") {
-    return /No such key|null|neither true/.test(reason) ||
-      // The release also names a text that has not decided.
-      /is text|not text/.test(reason);
-  }
-  // A time as a key is now written in RFC 3339.
-  if (/No such key: 1970/.test(now)) {
-    return /No such key: \w+ \w+ /.test(reason);
-  }
-  const isReworded =
-    /not JSON|not an object|lacks the key|neither true|is text|not text|is empty/;
-  return fails && (hasSeveral || isReworded.test(now) ||
-    /is text|not text/.test(reason) ||
-    // The release adds a hint if a list or a map has a null.
-    old.startsWith(now));
 }
 
 /** Returns the outcomes of this version. */
@@ -127,15 +71,14 @@ async function compare(
   note = "",
 ): Promise<string> {
   const { bytes } = viewOf(records);
-  const expected = outcomes(await released(), readReleased, sources, bytes);
-  const found = outcomes(current, readCurrent, sources, bytes);
+  const expected = outcomes(await released(), sources, bytes);
+  const found = outcomes(current, sources, bytes);
   for (const [at, { source, record, outcome: old }] of expected.entries()) {
-    const now = found[at]!.outcome;
-    if (isIntended(source, old, now)) continue;
-    if (now.startsWith("fails") && hasNewFailure(source, bytes, record)) {
-      continue;
-    }
-    assertEquals(now, old, `${source} on record ${record} ${note}`);
+    assertEquals(
+      found[at]!.outcome,
+      old,
+      `${source} on record ${record} ${note}`,
+    );
   }
   return found.map(({ outcome }) => `is ${outcome}`).join("\n");
 }
@@ -200,7 +143,7 @@ testOrSkip(
 
 testOrSkip(
   missing,
-  "two comparisons that the release got wrong now fail",
+  "two times as texts, and a number beside a boolean, fail as in the release",
   async () => {
     const text = await compare(
       ["record.json.t > record.json.u", "record.json.flag == true"],

@@ -59,7 +59,7 @@ export const cases: readonly Case[] = [{
   runs: [{
     "orders.csv": orders,
     "p.yaml": load(
-      file("orders.csv"),
+      file("orders.csv", "types: auto"),
       jsonl,
       sqlite("orders"),
       postgres("orders"),
@@ -291,7 +291,7 @@ edges:
   runs: [{
     "in.csv": orders,
     "p.yaml": load(
-      file("in.csv"),
+      file("in.csv", "types: auto"),
       sqlite("sales", totals),
       postgres("sales", totals),
     ),
