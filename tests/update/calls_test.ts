@@ -211,14 +211,14 @@ function* lookups(version: Version, draw: Draw): Iterable<unknown> {
 function* writes(version: Version, draw: Draw): Iterable<unknown> {
   const views = new version.Views();
   const unused = () => Promise.reject(new Error("not called"));
-  const port = { call: unused, flush: unused, incarnation: 1 };
+  const port = { call: unused, incarnation: 1 };
   for (const extendsKeys of [false, true]) {
     yield new version.SinkCall(
       { ...stages[2] as SinkStage, extendsKeys },
       draw.below(2 ** 32) | 0,
       views,
       // The keys of a producer with `replays` have no checksum.
-      ...version === present ? [{ checksumOf: () => 0 }] : [],
+      { checksumOf: () => 0 },
       ...draw.batch(version, views),
       { id: "archive", port, exactlyOnce: true },
     ).encode("batch").toHex();

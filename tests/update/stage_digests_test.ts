@@ -1,7 +1,6 @@
 /** A router passes a call to another one only if both have the same digest of the stage, also during an update. */
 import { assert, assertEquals } from "@std/assert";
 import { pathToFileURL } from "node:url";
-import { digest } from "../../lib/connector/digest.ts";
 import { digestOf } from "../../lib/hosting/placement/stage_digest.ts";
 import { hostedStages } from "../../lib/plan/hosted_stages.ts";
 import { Plan } from "../../lib/plan/plan.ts";
@@ -38,14 +37,15 @@ testOrSkip(
     const old = {
       ...await load("lib/plan/plan.ts"),
       ...await load("lib/plan/hosted_stages.ts"),
+      ...await load("lib/hosting/placement/stage_digest.ts"),
     };
     const assertSame = (config) => {
       const plan = new Plan(config), stages = hostedStages(plan);
+      const oldPlan = new old.Plan(config);
       assert(stages.length > 0);
       assertEquals(
         stages.map((stage) => digestOf(stage, plan)),
-        old.hostedStages(new old.Plan(config))
-          .map((stage) => digest([JSON.stringify(stage)])),
+        old.hostedStages(oldPlan).map((stage) => old.digestOf(stage, oldPlan)),
       );
     };
     for (const each of functions) {
@@ -65,7 +65,7 @@ testOrSkip(
 );
 
 // This one needs no Git history.
-Deno.test("a function behind a source without types keeps its digest", () => {
+Deno.test("a function behind a source without types keeps the digest that routers compare", () => {
   const plan = linePlan("p", [orders, { function: { code } }, book]);
   assertEquals(
     digestOf(hostedStages(plan)[0], plan),
