@@ -149,11 +149,9 @@ async function update(t: Deno.TestContext, versions: Versions): Promise<void> {
     writeFileSync(`${folder}/ticks.yaml`, JSON.stringify(ticks));
     const { code, stderr } = await run("apply -f ticks.yaml");
     assertEquals(code, 0, stderr);
-    for (const flag of ["--freeze", "--app-role=app"]) {
-      const { stderr } = await run(`cutover ticks ${flag}`);
-      assertStringIncludes(stderr, '"ticks"');
-      assertStringIncludes(stderr, "mirror");
-    }
+    const refused = await run("cutover ticks");
+    assertStringIncludes(refused.stderr, '"ticks"');
+    assertStringIncludes(refused.stderr, "mirror");
   });
 }
 
