@@ -334,7 +334,7 @@ Deno.test("architecture at their start, the clients and the kit load no library 
     /\/limits\.ts$/,
     /^lib\/(apply\/admin_client|connector\/connector|pack\/client\/mod)\.ts$/,
     // Rules that a client shares with the router.
-    /^lib\/metadata\/\w+\/(pull_shares|rendezvous|rules)\.ts$/,
+    /^lib\/metadata\/\w+\/(pull_assignments|rendezvous|rules)\.ts$/,
     /^lib\/records\/.*(credits|large_record|rejection)\.ts$/,
   ];
   assert(loaded.has("@grpc/grpc-js"));

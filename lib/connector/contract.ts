@@ -27,7 +27,7 @@ import type { Listener, RequestReport } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { TimeAnswer, TimeQuestion } from "./source/start_time.ts";
 import type { Cursors, LagMeter } from "./lag.ts";
-import type { InputShare } from "./source/input_share.ts";
+import type { InputProgress } from "./source/input_progress.ts";
 import type { TargetKeys } from "./target_keys.ts";
 import type { Unread } from "./input.ts";
 
@@ -87,7 +87,7 @@ export interface StageRun {
   outputClosed(): Promise<void>;
   awsKeys(login: UserLogin): Promise<DatedKeys>;
   /** For a source that knows the size of its input. */
-  readonly input: InputShare;
+  readonly input: InputProgress;
   /** For a sink that has written rows of this table of a snapshot. */
   wrote(table: TableName, rows: number): void;
 }

@@ -17,7 +17,7 @@ import {
   cursorsCapability,
   partitionsLabel,
   sourceIdLabel,
-} from "../metadata/state/pull_shares.ts";
+} from "../metadata/state/pull_assignments.ts";
 import { messageBytesMax } from "../net/limits.ts";
 import type { CallHeaders } from "./call_headers.ts";
 import { CursorPulls, type ServedCursorSource } from "./cursor_pulls.ts";

@@ -3,7 +3,7 @@ import manifest from "../../deno.json" with { type: "json" };
 import type { Clock } from "../base/clock.ts";
 import { onBeat, type Scheduler } from "../base/scheduler.ts";
 import { loopLagKeptMs, loopLagProbeMs } from "./limits.ts";
-import { processUse } from "./process_share.ts";
+import { processUse } from "./process_usage.ts";
 import { type Metric, single } from "./sample.ts";
 
 /** Measures the process until it is closed. */

@@ -1,6 +1,6 @@
 /** Says which sources a stage reads. The pipelines that read one source share its acks and its offset. */
 import type { StageOutline } from "../metadata/state/pipeline_outline.ts";
-import { sourceIdFor } from "../metadata/state/pull_shares.ts";
+import { sourceIdFor } from "../metadata/state/pull_assignments.ts";
 import { type SelectedFrom, sourcesOf } from "../metadata/state/selection.ts";
 
 export type SourceChoice = Pick<StageOutline, "service" | "groupId" | "labels">;

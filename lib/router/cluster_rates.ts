@@ -26,7 +26,7 @@ import {
   type RateRequest,
   type Reservation,
 } from "../records/rate/rate_ledger.ts";
-import type { RatesPort } from "../records/rate/rate_share.ts";
+import type { RatesPort } from "../records/rate/rate_quota.ts";
 
 export class ClusterRates implements RatesPort {
   readonly #place: RouterPlace;

@@ -25,7 +25,7 @@ import { podReplicas, type PodState } from "../metadata/state/pod_replicas.ts";
 import type { State } from "../metadata/state/state.ts";
 import type { Reach } from "../net/access/reach.ts";
 import type { ServiceHost } from "../net/rpc/handler.ts";
-import { hasRouterWork } from "../plan/pod_share.ts";
+import { hasRouterWork } from "../plan/pod_stages.ts";
 import { configOf } from "../plan/stored_plan.ts";
 import { mayCall } from "./replicas/pod_directory.ts";
 

@@ -16,7 +16,7 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import type { Scheduler } from "../base/scheduler.ts";
-import { hasRouterWork } from "../plan/pod_share.ts";
+import { hasRouterWork } from "../plan/pod_stages.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
 import { assumedKey } from "../records/pipeline/assumed_key.ts";

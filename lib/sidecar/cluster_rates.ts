@@ -2,7 +2,7 @@
 import { placementService } from "../../proto/services.ts";
 import type { Transport } from "../net/transport.ts";
 import { rateAccountsMax } from "../records/limits.ts";
-import type { RatesPort } from "../records/rate/rate_share.ts";
+import type { RatesPort } from "../records/rate/rate_quota.ts";
 import { clusterAskTimeoutMs } from "./limits.ts";
 
 /** This sidecar and a router. */

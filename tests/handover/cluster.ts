@@ -9,8 +9,8 @@ import { runnable } from "../../lib/plan/compile.ts";
 import { Flow } from "../../lib/records/flow/front/flow.ts";
 import type { ServiceDirectory } from "../../lib/records/flow/ports.ts";
 import { PullSupervisor } from "../../lib/records/pull/pull_supervisor.ts";
-import type { ShareRecord } from "../../lib/records/pull/share_record.ts";
-import { shareKey } from "../../lib/records/pull/stored_share.ts";
+import type { AssignmentRecord } from "../../lib/records/pull/assignment_record.ts";
+import { assignmentKey } from "../../lib/records/pull/stored_assignment.ts";
 import { lateWritesOf } from "../../lib/hosting/stages/late_writes.ts";
 import { configCodec } from "../../proto/shared_codecs.ts";
 import { planFrom, postgres } from "../fixtures/flow/plans.ts";
@@ -75,7 +75,7 @@ export class Cluster {
       encodeCommand({ createPipeline: { pipelineId: "p", config } }),
     );
     this.consensus.onCommit = () => {
-      const { holder, doubts = [] } = this.share ?? {};
+      const { holder, doubts = [] } = this.assignment ?? {};
       this.hasDoubted ||= doubts.length > 0;
       if (holder && holder !== this.holders.at(-1)) this.holders.push(holder);
     };
@@ -85,20 +85,20 @@ export class Cluster {
   /** The router that has the partition now. */
   get holder(): Router | undefined {
     const { state } = this.consensus;
-    const { holder } = this.share ?? {};
+    const { holder } = this.assignment ?? {};
     const node = state.nodes.list()
       .find((node) => node.registrationId === holder && !node.expired);
     return node && this.routers[node.nodeId - 1];
   }
 
-  get share(): ShareRecord | undefined {
-    const key = shareKey({ sourceId, partition: 0 });
+  get assignment(): AssignmentRecord | undefined {
+    const key = assignmentKey({ sourceId, partition: 0 });
     const { data } = this.consensus.state.checkpoints.get(key) ?? {};
     return data && JSON.parse(new TextDecoder().decode(data));
   }
 
   get isRepaired(): boolean {
-    return this.share!.doubts.every(({ waitMs }) => waitMs === undefined);
+    return this.assignment!.doubts.every(({ waitMs }) => waitMs === undefined);
   }
 
   /** The keys whose last value at a sink that replaces is not the newest that it has got. */

@@ -190,7 +190,7 @@ Deno.test("no offset is committed before the cluster has a doubt", async () => {
     victim.member.delays = '"doubts"';
     await settled502(cluster, victim);
     let doubts: number | undefined;
-    void victim.commit().then(() => doubts = cluster.share!.doubts.length);
+    void victim.commit().then(() => doubts = cluster.assignment!.doubts.length);
     await cluster.world.pass(500);
     victim.member.delays = undefined;
     await cluster.world.until("the commit", () => doubts !== undefined);

@@ -220,7 +220,7 @@ const unitBugs: typeof bugs = [
   ],
   [
     "trusts a fresh doubt of a stored record without tracksFresh",
-    "lib/records/pull/share_record.ts",
+    "lib/records/pull/assignment_record.ts",
     "tracksFresh ? doubt : { ...doubt, isFresh: false }",
     "doubt",
   ],

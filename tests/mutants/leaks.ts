@@ -114,9 +114,9 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: a sidecar learns the sources of other pods",
-  job: "lib/router/handlers/sidecar_share",
+  job: "lib/router/handlers/pod_stages",
   edits: [{
-    file: "lib/router/handlers/sidecar_share.ts",
+    file: "lib/router/handlers/pod_stages.ts",
     from: " && it.localEndpoint",
     to: "",
   }],

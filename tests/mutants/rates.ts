@@ -5,15 +5,15 @@ const rate = "lib/records/rate";
 
 export const rateMutants: readonly Mutant[] = [{
   name: "rate: each process takes the whole rate",
-  job: `${rate}/rate_share`,
+  job: `${rate}/rate_quota`,
   edits: [{
-    file: `${rate}/rate_share.ts`,
+    file: `${rate}/rate_quota.ts`,
     from: "this.#sharers === 1",
     to: "this.#sharers >= 1",
   }],
 }, {
   name: "rate: a new leader gives away the second of the earlier one",
-  job: `${rate}/rate_share`,
+  job: `${rate}/rate_quota`,
   edits: [{
     file: `${rate}/rate_ledger.ts`,
     from: "nowMs + 1_000 * rateMargin",

@@ -29,11 +29,11 @@ export const rolloutMutants: readonly Mutant[] = [{
 }, {
   name: "rollouts: a sidecar gets a config with references",
   edits: [{
-    file: "lib/plan/pod_share.ts",
+    file: "lib/plan/pod_stages.ts",
     from: " || stage.resolvesConfig ? emptied",
     to: " ? emptied",
   }],
-  job: "lib/plan/pod_share",
+  job: "lib/plan/pod_stages",
 }, {
   name: "rollouts: a source checks no JSON Schema",
   edits: [{

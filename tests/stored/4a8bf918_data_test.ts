@@ -3,7 +3,10 @@
  * files that the release wrote (see fixtures/releases/4a8bf918/write.ts), and gets more input.
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { shareKey, StoredShare } from "../../lib/records/pull/stored_share.ts";
+import {
+  assignmentKey,
+  StoredAssignment,
+} from "../../lib/records/pull/stored_assignment.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import {
   conveyor,
@@ -96,8 +99,11 @@ Deno.test("a doubt of release 4a8bf918 keeps its suspects", () =>
       data: Deno.readFileSync(`${folder}/checkpoint`),
     };
     await replicated.change("store the holders", { saveCheckpoint });
-    const key = shareKey({ sourceId: "orders", partition: 3 });
-    assertEquals(new StoredShare(replicated, key).record!.doubts[0]!.suspects, {
-      "shop/out": { keyParts: ["json.id"], keys: ["7"] },
-    });
+    const key = assignmentKey({ sourceId: "orders", partition: 3 });
+    assertEquals(
+      new StoredAssignment(replicated, key).record!.doubts[0]!.suspects,
+      {
+        "shop/out": { keyParts: ["json.id"], keys: ["7"] },
+      },
+    );
   }));

@@ -12,8 +12,11 @@ import {
   targetKeyName,
 } from "../../lib/connector/sink/target_key.ts";
 import { progressOf } from "../../lib/mirror/backfill/progress.ts";
-import { claimed } from "../../lib/records/pull/share_record.ts";
-import { shareKey, StoredShare } from "../../lib/records/pull/stored_share.ts";
+import { claimed } from "../../lib/records/pull/assignment_record.ts";
+import {
+  assignmentKey,
+  StoredAssignment,
+} from "../../lib/records/pull/stored_assignment.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
@@ -87,10 +90,11 @@ Deno.test("the notes of release 7948727 about faults", (t) =>
           data: Deno.readFileSync(`${folder}/checkpoint`),
         };
         await replicated.change("store the holders", { saveCheckpoint });
-        const key = shareKey({ sourceId: "orders", partition: 3 });
+        const key = assignmentKey({ sourceId: "orders", partition: 3 });
         const lost = { from: { cursor: "17", epoch: 2 }, waitMs: 30_000 };
         assertEquals(
-          claimed(new StoredShare(replicated, key).record!, "new", lost).doubts,
+          claimed(new StoredAssignment(replicated, key).record!, "new", lost)
+            .doubts,
           [
             { leaseId: "crashed", ...lost, isFresh: true },
             {

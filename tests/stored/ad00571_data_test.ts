@@ -15,8 +15,11 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { assertEquals, assertMatch } from "@std/assert";
-import { LeftShares } from "../../lib/records/pull/left_shares.ts";
-import { shareKey, StoredShare } from "../../lib/records/pull/stored_share.ts";
+import { LeftAssignments } from "../../lib/records/pull/left_assignments.ts";
+import {
+  assignmentKey,
+  StoredAssignment,
+} from "../../lib/records/pull/stored_assignment.ts";
 import { rowsXml, workbookOf, zipOf } from "../fixtures/formats/zips.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
@@ -168,14 +171,14 @@ Deno.test("a partition of release ad00571 keeps its doubt about a crashed router
       data: Deno.readFileSync(`${folder}/checkpoint`),
     };
     await replicated.change("store the holders", { saveCheckpoint });
-    await new LeftShares(replicated, folder).release(
+    await new LeftAssignments(replicated, folder).release(
       "new",
       () => false,
       signal,
     );
-    const key = shareKey({ sourceId: "orders", partition: 3 });
+    const key = assignmentKey({ sourceId: "orders", partition: 3 });
     const from = { cursor: "17", epoch: 2 };
-    assertEquals(new StoredShare(replicated, key).record, {
+    assertEquals(new StoredAssignment(replicated, key).record, {
       holder: "running",
       doubts: [{ leaseId: "crashed", from, waitMs: 30_000 }],
     });

@@ -13,7 +13,7 @@ import type { NamedConnector } from "../../connector/defined_options.ts";
 import { loadDriver } from "../../hosting/worker/load_driver.ts";
 import { peekBytesMax, peekRecordsMax } from "../../connector/limits.ts";
 import { runKeys } from "../../connector/login/aws_run_keys.ts";
-import { InputShare } from "../../connector/source/input_share.ts";
+import { InputProgress } from "../../connector/source/input_progress.ts";
 import { fieldTypes } from "../../sql/field_types.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { asRecords } from "../../data/block_records.ts";
@@ -81,7 +81,7 @@ export class Sample implements PipelineTypes {
           isSample: true,
           outputClosed: () => Promise.resolve(),
           awsKeys: runKeys(),
-          input: new InputShare(),
+          input: new InputProgress(),
           wrote: () => {},
         },
         types: sample,

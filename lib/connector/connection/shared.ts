@@ -1,8 +1,8 @@
 /** Lets the stages of a Worker share one thing for each key, such as a server with a login. */
 
-export interface Share<T> {
+export interface SharedHandle<T> {
   readonly value: T;
-  /** The last share closes the value. Idempotent. */
+  /** The last handle closes the value. Idempotent. */
   release(): Promise<void>;
 }
 
@@ -10,7 +10,7 @@ export class Shared<T extends { close(): void | Promise<void> }> {
   readonly #entries = new Map<string, { readonly value: T; users: number }>();
 
   /** `key` is compared as JSON. It must have all options that `create` uses. */
-  take(key: unknown, create: () => T): Share<T> {
+  take(key: unknown, create: () => T): SharedHandle<T> {
     const name = JSON.stringify(
       key,
       (_, part) => part instanceof Map ? [...part] : part,

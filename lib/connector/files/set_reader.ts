@@ -23,7 +23,7 @@ import type {
   StageContext,
 } from "../contract.ts";
 import { snapshotName, type SnapshotTable } from "../snapshot.ts";
-import { InputShare } from "../source/input_share.ts";
+import { InputProgress } from "../source/input_progress.ts";
 import { SetTable } from "./set_table.ts";
 import {
   bytesOf,
@@ -134,7 +134,7 @@ export class SetReader<Options extends SetOptions> implements Reader {
     { name, options }: FoundTable,
     start: ReadStart,
   ): Promise<string[] | undefined> {
-    const run = { ...this.#stage.run!, input: new InputShare() };
+    const run = { ...this.#stage.run!, input: new InputProgress() };
     const { memory: _, ...stage } = {
       ...this.#stage,
       run,

@@ -19,7 +19,7 @@ import { compressed } from "../../formats/compression.ts";
 import type { Compression } from "../../formats/format.ts";
 import { takeTurn } from "../connection/dial_turns.ts";
 import { joined } from "../connection/node_buffer.ts";
-import { type Share, Shared } from "../connection/shared.ts";
+import { Shared, type SharedHandle } from "../connection/shared.ts";
 import { type Answer, answerError, isTemporary } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
 import { HttpPool } from "./http_pool.ts";
@@ -53,7 +53,7 @@ export class HttpClient implements Disposable {
   readonly #tls: Deno.CreateHttpClientOptions;
   readonly #headers: Map<string, string>;
   readonly #compression: Compression | undefined;
-  #pool: Share<HttpPool> | undefined;
+  #pool: SharedHandle<HttpPool> | undefined;
   #pause = { untilMs: 0, reason: "" };
 
   constructor(options: Partial<ClientOptions>, compression?: Compression) {

@@ -10,8 +10,8 @@ import { rereadCursorBytesMax } from "../../records/limits.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import type { LateWrites } from "../../records/pull/pull_supervisor.ts";
 import { warnOfLateWrite } from "../../records/pull/repairs.ts";
-import type { Position } from "../../records/pull/share_record.ts";
-import type { Share } from "../../records/pull/stored_share.ts";
+import type { Position } from "../../records/pull/assignment_record.ts";
+import type { Assignment } from "../../records/pull/stored_assignment.ts";
 import type { OnLateWrite } from "./on_late_write.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { noteIn } from "./gap_checkpoints.ts";
@@ -29,11 +29,11 @@ export interface LateWriteParts {
 export function lateWritesOf(parts: LateWriteParts): LateWrites {
   return {
     mayRepair: parts.onLateWrite === "reread",
-    positionOf: (share) => positionOf(parts.replicated.state, share),
+    positionOf: (assignment) => positionOf(parts.replicated.state, assignment),
     readsLatest: ({ sourceId }) =>
       factsOf(parts.replicated.state, sourceId)?.readsLatest ?? false,
-    report: async (share, id, writers) => {
-      for (const writer of writers) await report(parts, share, id, writer);
+    report: async (assignment, id, writers) => {
+      for (const writer of writers) await report(parts, assignment, id, writer);
     },
   };
 }
@@ -49,7 +49,10 @@ export function targetKeyOf(
   return notedParts(note, hosted.options);
 }
 
-function positionOf(state: State, { sourceId, partition }: Share): Position {
+function positionOf(
+  state: State,
+  { sourceId, partition }: Assignment,
+): Position {
   const saved = storedCursor(state, sourceId, partition);
   const { epoch = 0 } = state.position(sourceId, partition) ?? {};
   const isUsable = saved?.epoch === epoch && canReread(state, sourceId) &&
@@ -81,7 +84,7 @@ function factsOf(state: State, sourceId: string): Facts | undefined {
 /** Only a target that is known to replace records gets a gap. */
 async function report(
   { flow, gaps, onLateWrite }: LateWriteParts,
-  { sourceId, partition }: Share,
+  { sourceId, partition }: Assignment,
   id: string,
   { name, pipelineId, stageId, isKnown }: Writer,
 ): Promise<void> {

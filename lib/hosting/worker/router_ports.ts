@@ -4,7 +4,7 @@ import { type Log, type LogLine, logTo, withFields } from "../../base/log.ts";
 import { Pulse } from "../../connector/connection/pulse.ts";
 import type { StageContext, StageMemory } from "../../connector/contract.ts";
 import { TargetKeyNote } from "../../connector/sink/target_key.ts";
-import { InputShare } from "../../connector/source/input_share.ts";
+import { InputProgress } from "../../connector/source/input_progress.ts";
 import type { SourceGaps } from "./gap_gate.ts";
 import type { Link } from "./link.ts";
 import { StageTypes } from "./stage_types.ts";
@@ -29,7 +29,7 @@ export function contextOf(router: Router, setup: DriverSetup): StageContext {
       id: runId,
       outputClosed: () => router.call("outputClosed", undefined),
       awsKeys: (login) => router.call("awsKeys", login),
-      input: new InputShare((it) => router.notify("expects", it)),
+      input: new InputProgress((it) => router.notify("expects", it)),
       wrote: ({ schema, name }, rows) =>
         router.notify("wrote", { schema, name, rows }),
     },

@@ -9,7 +9,7 @@ import type { GroupMember } from "../../../proto/messages/state.ts";
 type Member = Readonly<GroupMember>;
 
 /** A member while its partitions are being chosen. */
-interface Share {
+interface Assignment {
   readonly serviceId: string;
   readonly preferences: readonly number[];
   readonly kept: Set<number>;
@@ -24,21 +24,21 @@ export function assignPartitions(
   members: readonly Member[],
   partitions: number,
 ): Map<string, readonly number[]> {
-  const shares = sharesOf(members, partitions);
-  setQuotas(shares, partitions);
-  const wanted = preferredPartitions(shares);
+  const assignments = assignmentsOf(members, partitions);
+  setQuotas(assignments, partitions);
+  const wanted = preferredPartitions(assignments);
   const free = new Set(Array.from({ length: partitions }, (_, i) => i));
-  for (const share of shares) {
-    release(share, wanted);
-    for (const partition of share.kept) free.delete(partition);
+  for (const assignment of assignments) {
+    release(assignment, wanted);
+    for (const partition of assignment.kept) free.delete(partition);
   }
-  fillByPreference(shares, free);
+  fillByPreference(assignments, free);
   const rest = free.values();
-  for (const { kept, quota } of shares) {
+  for (const { kept, quota } of assignments) {
     while (kept.size < quota) kept.add(rest.next().value!);
   }
   return new Map(
-    shares.map((
+    assignments.map((
       { serviceId, kept },
     ) => [serviceId, [...kept].sort((a, b) => a - b)]),
   );
@@ -48,10 +48,10 @@ export function assignPartitions(
  * Members in order of their id, each with the partitions that it can keep. No partition has two
  * members.
  */
-function sharesOf(
+function assignmentsOf(
   members: readonly Member[],
   partitions: number,
-): Share[] {
+): Assignment[] {
   const taken = new Set<number>();
   const inOrder = members.toSorted((a, b) =>
     a.serviceId < b.serviceId ? -1 : 1
@@ -69,18 +69,25 @@ function sharesOf(
  * Sets the number of partitions for each member. If they do not divide evenly, the members with the
  * most partitions get one more.
  */
-function setQuotas(shares: readonly Share[], partitions: number): void {
-  const base = Math.floor(partitions / shares.length);
-  let extra = partitions % shares.length;
-  for (const share of shares.toSorted((a, b) => b.kept.size - a.kept.size)) {
-    share.quota = base + (extra-- > 0 ? 1 : 0);
+function setQuotas(
+  assignments: readonly Assignment[],
+  partitions: number,
+): void {
+  const base = Math.floor(partitions / assignments.length);
+  let extra = partitions % assignments.length;
+  for (
+    const assignment of assignments.toSorted((a, b) =>
+      b.kept.size - a.kept.size
+    )
+  ) {
+    assignment.quota = base + (extra-- > 0 ? 1 : 0);
   }
 }
 
 /** The partitions preferred by members that can get more. */
-function preferredPartitions(shares: readonly Share[]): Set<number> {
+function preferredPartitions(assignments: readonly Assignment[]): Set<number> {
   return new Set(
-    shares.filter(({ kept, quota }) => kept.size < quota)
+    assignments.filter(({ kept, quota }) => kept.size < quota)
       .flatMap(({ preferences }) => preferences),
   );
 }
@@ -89,8 +96,8 @@ function preferredPartitions(shares: readonly Share[]): Set<number> {
  * Removes the partitions above the quota. Partitions that other members prefer are removed first,
  * and those that this member prefers last.
  */
-function release(share: Share, wanted: ReadonlySet<number>): void {
-  const { kept, quota, preferences } = share;
+function release(assignment: Assignment, wanted: ReadonlySet<number>): void {
+  const { kept, quota, preferences } = assignment;
   if (kept.size <= quota) return;
   const own = new Set(preferences);
   const cost = (partition: number) =>
@@ -105,17 +112,20 @@ function release(share: Share, wanted: ReadonlySet<number>): void {
  * Members take turns. Each takes its next preferred partition that is free, until its quota is
  * reached.
  */
-function fillByPreference(shares: readonly Share[], free: Set<number>): void {
-  const wishes = shares.map((share) => ({ share, next: 0 }));
+function fillByPreference(
+  assignments: readonly Assignment[],
+  free: Set<number>,
+): void {
+  const wishes = assignments.map((assignment) => ({ assignment, next: 0 }));
   for (let took = true; took;) {
     took = false;
     for (const wish of wishes) {
-      const { share } = wish;
-      if (share.kept.size >= share.quota) continue;
-      while (wish.next < share.preferences.length) {
-        const partition = share.preferences[wish.next++]!;
+      const { assignment } = wish;
+      if (assignment.kept.size >= assignment.quota) continue;
+      while (wish.next < assignment.preferences.length) {
+        const partition = assignment.preferences[wish.next++]!;
         if (!free.delete(partition)) continue;
-        share.kept.add(partition);
+        assignment.kept.add(partition);
         took = true;
         break;
       }

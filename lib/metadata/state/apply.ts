@@ -16,7 +16,7 @@ import type { CommandKind } from "./command_levels.ts";
 import { DraftPipelines } from "./draft_pipelines.ts";
 import type { Signed } from "./history.ts";
 import type { Pipelines } from "./pipelines.ts";
-import { shareOf } from "./pull_shares.ts";
+import { assignmentOf } from "./pull_assignments.ts";
 import { resetOffsets, skipRefused } from "./reset_offsets.ts";
 import { done, refuse } from "./rules.ts";
 import type { Tables } from "./tables.ts";
@@ -42,8 +42,11 @@ const reducers: {
       at,
       tables.partitionHolds,
       (nodeId, generation, sourceId, partition) => {
-        const share = shareOf(tables.services.get(sourceId), partition);
-        return tables.nodes.owns(nodeId, generation, sourceId, share);
+        const assignment = assignmentOf(
+          tables.services.get(sourceId),
+          partition,
+        );
+        return tables.nodes.owns(nodeId, generation, sourceId, assignment);
       },
     ),
   registerService: ({ services }, command, at) =>

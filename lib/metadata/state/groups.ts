@@ -99,7 +99,7 @@ export class Groups implements Aggregate, GroupsView {
       member && before?.stageId === stageId &&
       isSameList(member.preferences, preferences)
     ) {
-      return done([], { group: shareOf(before, member) });
+      return done([], { group: assignmentOf(before, member) });
     }
     this.#byMember.add(serviceId, groupId);
     const { assigned = [], givingUp = [] } = member ?? {};
@@ -117,7 +117,9 @@ export class Groups implements Aggregate, GroupsView {
     const service = context.services.get(serviceId)!;
     const events = member ? moved : [membersOf(groupId, service), ...moved];
     const group = this.#table.get(groupId)!;
-    return done(events, { group: shareOf(group, memberOf(group, serviceId)!) });
+    return done(events, {
+      group: assignmentOf(group, memberOf(group, serviceId)!),
+    });
   }
 
   leave(
@@ -242,8 +244,8 @@ export class Groups implements Aggregate, GroupsView {
     const live = before.members.filter(({ serviceId }) =>
       !services.get(serviceId)!.expired
     );
-    const shares = assignPartitions(live, partitions);
-    const members = nextMembers(before, live, shares);
+    const assignments = assignPartitions(live, partitions);
+    const members = nextMembers(before, live, assignments);
     this.#table.set(groupId, {
       ...before,
       partitions,
@@ -330,7 +332,7 @@ function membersOf(groupId: string, service: RegisteredService): StateEvent {
   return { kind: "groupMembersChanged", groupId, service };
 }
 
-function shareOf({ generation }: Readonly<Group>, member: GroupMember): {
+function assignmentOf({ generation }: Readonly<Group>, member: GroupMember): {
   readonly generation: number;
   readonly partitions: readonly number[];
 } {

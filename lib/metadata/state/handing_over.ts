@@ -7,17 +7,17 @@ import type { Group, GroupMember } from "../../../proto/messages/state.ts";
 type Member = Readonly<GroupMember>;
 
 /**
- * Computes the next partitions of each member. `shares` has the final partitions of each live
+ * Computes the next partitions of each member. `assignments` has the final partitions of each live
  * member. Members that are not live get none.
  */
 export function nextMembers(
   { members, handsOver }: Readonly<Group>,
   live: readonly Member[],
-  shares: ReadonlyMap<string, readonly number[]>,
+  assignments: ReadonlyMap<string, readonly number[]>,
 ): Member[] {
   const givingUp = new Map(
     (handsOver ? live : []).map((member) => {
-      const wanted = new Set(shares.get(member.serviceId));
+      const wanted = new Set(assignments.get(member.serviceId));
       const had = new Set([...member.assigned, ...member.givingUp]);
       const gone = [...had].filter((partition) => !wanted.has(partition));
       return [member.serviceId, gone.sort((a, b) => a - b)];
@@ -25,9 +25,9 @@ export function nextMembers(
   );
   const taken = new Set([...givingUp.values()].flat());
   return members.map((member) => {
-    const share = shares.get(member.serviceId) ?? [];
+    const assignment = assignments.get(member.serviceId) ?? [];
     const next = {
-      assigned: share.filter((partition) => !taken.has(partition)),
+      assigned: assignment.filter((partition) => !taken.has(partition)),
       givingUp: givingUp.get(member.serviceId) ?? [],
     };
     return isSameList(member.assigned, next.assigned) &&

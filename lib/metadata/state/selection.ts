@@ -8,7 +8,7 @@ import type { Checkpoint, Pipeline } from "../../../proto/messages/state.ts";
 import type { CheckpointsView } from "./checkpoints.ts";
 import type { GroupsView } from "./groups.ts";
 import { outlineOf, type StageOutline } from "./pipeline_outline.ts";
-import { sourceIdFor } from "./pull_shares.ts";
+import { sourceIdFor } from "./pull_assignments.ts";
 import type { PipelinesView } from "./pipelines.ts";
 import {
   matchesQuery,

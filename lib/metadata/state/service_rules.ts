@@ -10,7 +10,7 @@ import type {
   ServiceMetadata,
 } from "../../../proto/messages/registry.ts";
 import type { Service } from "../../../proto/messages/state.ts";
-import { badPullShares } from "./pull_shares.ts";
+import { badPullPartitions } from "./pull_assignments.ts";
 import { badId, refuse } from "./rules.ts";
 import type { Refused, RegisteredService } from "./types.ts";
 
@@ -41,7 +41,7 @@ export function checkedService(
   const bad = badId("identity.service_id", identity.serviceId) ??
     badId("registration_id", service.registrationId) ??
     badLease(service.leaseTtlMs) ??
-    badEndpoint(service) ?? badPullShares(service.metadata) ??
+    badEndpoint(service) ?? badPullPartitions(service.metadata) ??
     badSize("identity", service);
   if (bad) return bad;
   return {

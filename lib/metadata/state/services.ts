@@ -33,7 +33,7 @@ import type {
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
-import { sourceIdLabel } from "./pull_shares.ts";
+import { sourceIdLabel } from "./pull_assignments.ts";
 
 /** Selects services. A field that is missing or empty matches all services. */
 export interface ServiceQuery {

@@ -6,7 +6,11 @@ import {
 } from "../../../proto/messages/sidecar.ts";
 import { healthOf, isSelected, podListing } from "./listings.ts";
 import { hostedName, type StageOutline } from "./pipeline_outline.ts";
-import { sharesOf, sourceIdFor, sourceIdLabel } from "./pull_shares.ts";
+import {
+  assignmentCountOf,
+  sourceIdFor,
+  sourceIdLabel,
+} from "./pull_assignments.ts";
 import { pullCapability, sourcesOf, sourceStages } from "./selection.ts";
 import type { State } from "./state.ts";
 import type { RegisteredService } from "./types.ts";
@@ -81,7 +85,7 @@ function selectedBy(state: State, stage: StageOutline): Selected {
 function inRegistry(state: State, stage: StageOutline): SourceReplica[] {
   return sourcesOf(state, stage, true).map((service) => ({
     sourceId: sourceIdFor(service),
-    shares: sharesOf(service),
+    shares: assignmentCountOf(service),
     family: service.metadata.labels[sourceIdLabel]
       ? undefined
       : service.identity.name,

@@ -5,7 +5,7 @@ import type { RecordView } from "../../../proto/record_view.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Random } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
-import type { RatesPort } from "../rate/rate_share.ts";
+import type { RatesPort } from "../rate/rate_quota.ts";
 import type { AckTracker } from "./acks/ack_tracker.ts";
 import type { Budget } from "./acks/budget.ts";
 import type { CallHold } from "./call_hold.ts";

@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides when the wait of a doubt is over. */
-import { type InDoubtWrite, waitKey } from "./share_record.ts";
+import { type InDoubtWrite, waitKey } from "./assignment_record.ts";
 
 export interface Progress {
   /** The records in flight, and all that were settled. */

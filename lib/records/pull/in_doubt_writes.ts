@@ -7,15 +7,15 @@ import { Watch, type WatchRoom, type Writer } from "../flow/acks/watch.ts";
 import type { Repairer } from "../flow/admission/repairer.ts";
 import { storedSuspectsBytesMax, suspectRecordsMax } from "../limits.ts";
 import {
+  type AssignmentRecord,
   doubtIn,
   type InDoubtWrite,
   isOfLease,
   type Position,
-  type ShareRecord,
   withDoubt,
   withoutLease,
-} from "./share_record.ts";
-import type { Share } from "./stored_share.ts";
+} from "./assignment_record.ts";
+import type { Assignment } from "./stored_assignment.ts";
 
 export interface InDoubtWritesParts {
   readonly replicated: ReplicatedState;
@@ -23,14 +23,14 @@ export interface InDoubtWritesParts {
   readonly repairer: Pick<Repairer, keyof Repairer>;
   readonly room: WatchRoom;
   /** The stored cursor, as this router knows it. */
-  readonly positionOf: (share: Share) => Position;
+  readonly positionOf: (assignment: Assignment) => Position;
   /** True if a second read can give a newer record of a key in place of the first one. */
-  readonly readsLatest: (share: Share) => boolean;
+  readonly readsLatest: (assignment: Assignment) => boolean;
 }
 
-/** Stores what `change` makes of the share's record. False if that has failed. */
+/** Stores what `change` makes of the assignment's record. False if that has failed. */
 export type StoreChange = (
-  change: (record: ShareRecord) => ShareRecord,
+  change: (record: AssignmentRecord) => AssignmentRecord,
 ) => Promise<boolean>;
 
 /** Calls of this tenure that their targets can still apply. */
@@ -45,19 +45,19 @@ export class InDoubtWrites {
   readonly fence: Fence;
   /** Set during a reread, whose records are before the stored cursor. */
   rereadFrom: Position | undefined;
-  readonly #share: Share;
+  readonly #assignment: Assignment;
   readonly #parts: InDoubtWritesParts;
   #own: readonly OwnCalls[] = [];
-  /** True if an attempt to release the share has found this lease in its record. */
+  /** True if an attempt to release the assignment has found this lease in its record. */
   #wasNamed = false;
 
   constructor(
-    share: Share,
+    assignment: Assignment,
     lease: Lease,
     parts: InDoubtWritesParts,
     tenure: Omit<FenceOwner, "watchFor">,
   ) {
-    this.#share = share;
+    this.#assignment = assignment;
     this.#parts = parts;
     const watchFor = (waitMs: number) => this.#watchFor(waitMs);
     this.fence = new Fence(lease, { ...tenure, watchFor });
@@ -77,7 +77,7 @@ export class InDoubtWrites {
   }
 
   get writers(): readonly Writer[] {
-    return this.#parts.repairer.writersOf(this.#share.sourceId);
+    return this.#parts.repairer.writersOf(this.#assignment.sourceId);
   }
 
   get #settled(): Watch[] {
@@ -88,18 +88,18 @@ export class InDoubtWrites {
   ofLostHolder(): Pick<InDoubtWrite, "from" | "waitMs"> {
     const waits = this.writers.map(({ waitMs }) => waitMs);
     const waitMs = waits.length > 0 ? Math.max(...waits) : undefined;
-    return { from: this.#parts.positionOf(this.#share), waitMs };
+    return { from: this.#parts.positionOf(this.#assignment), waitMs };
   }
 
   /** The records of a fresh doubt come again, as the first ones of this tenure. Another doubt can name its keys. */
-  watchFresh(record: ShareRecord | undefined): void {
+  watchFresh(record: AssignmentRecord | undefined): void {
     for (const doubt of record?.doubts ?? []) {
       const { leaseId, isFresh, suspects } = doubt;
       if (!isFresh && !suspects) continue;
       const watch = new Watch(leaseId, this.#parts.room, {
         // The last owner may not have come to all records of a lost one.
         firstRecords: isFresh || isOfLease(doubt) ? suspectRecordsMax : 0,
-        mayBeNewer: this.#parts.readsLatest(this.#share),
+        mayBeNewer: this.#parts.readsLatest(this.#assignment),
       });
       for (const [name, { keyParts, keys }] of Object.entries(suspects ?? {})) {
         const writer = this.writers.find((writer) => writer.name === name);
@@ -124,7 +124,7 @@ export class InDoubtWrites {
   }
 
   /** The record after all calls of the tenure have ended. */
-  released(record: ShareRecord): ShareRecord {
+  released(record: AssignmentRecord): AssignmentRecord {
     const { id } = this.fence.lease, lost = doubtIn(record, id);
     const wasNamed = this.#wasNamed;
     this.#wasNamed ||= record.holder === id || lost !== undefined;
@@ -147,7 +147,7 @@ export class InDoubtWrites {
   }
 
   /** Ends the watches whose doubts the cluster no longer has. */
-  endClosed(record: ShareRecord | undefined): void {
+  endClosed(record: AssignmentRecord | undefined): void {
     for (const watch of this.fence.watches) {
       const isNew = watch.isUnstored && this.#callsOf(watch);
       if (isNew || doubtIn(record, watch.id)?.waitMs !== undefined) continue;
@@ -179,13 +179,13 @@ export class InDoubtWrites {
       return last.watch;
     }
     const watch = new Watch(`calls/${crypto.randomUUID()}`, room);
-    const from = this.rereadFrom ?? positionOf(this.#share);
+    const from = this.rereadFrom ?? positionOf(this.#assignment);
     this.#own = [...this.#own, { watch, from, sinceMs: nowMs, waitMs }];
     this.fence.watches.add(watch);
     return watch;
   }
 
-  #withWatches(record: ShareRecord, isRelease: boolean): ShareRecord {
+  #withWatches(record: AssignmentRecord, isRelease: boolean): AssignmentRecord {
     for (const watch of this.fence.watches) {
       const { id: leaseId, hasSettled, revision } = watch;
       if (!watch.isUnstored || !hasSettled && !isRelease) continue;
@@ -202,7 +202,7 @@ export class InDoubtWrites {
     return record;
   }
 
-  #withSuspects(record: ShareRecord): ShareRecord {
+  #withSuspects(record: AssignmentRecord): AssignmentRecord {
     for (const watch of this.#settled) {
       const doubt = doubtIn(record, watch.id);
       if (doubt?.waitMs === undefined || watch.mayNeedRepair) continue;
@@ -220,7 +220,7 @@ export class InDoubtWrites {
     return this.#own.find((calls) => calls.watch === watch);
   }
 
-  #holds({ holder }: ShareRecord): boolean {
+  #holds({ holder }: AssignmentRecord): boolean {
     return holder === this.fence.lease.id || isAlone(this.#parts.replicated);
   }
 }

@@ -6,7 +6,7 @@ import { LocalAttempt, type LocalPull } from "./local_attempt.ts";
 import type { LocalSource } from "./local_source.ts";
 import type { Reread } from "./repairs.ts";
 import type { PullPorts, PullTarget } from "./source_pull.ts";
-import type { Share } from "./stored_share.ts";
+import type { Assignment } from "./stored_assignment.ts";
 
 interface LocalParts {
   readonly replicated: ReplicatedState;
@@ -32,7 +32,7 @@ export function localPull(
 /** Resolves when all records of the reread are settled. Rejects with DataLoss if the source no longer has them. */
 export async function reread(
   parts: LocalParts,
-  target: Share & Pick<PullTarget, "consumerId" | "inFlightMax">,
+  target: Assignment & Pick<PullTarget, "consumerId" | "inFlightMax">,
   { from, repair, fence, signal }: Reread,
 ): Promise<void> {
   const source = [...parts.localSources()]

@@ -1,4 +1,4 @@
-/** Notices a change that can move any share to another router. */
+/** Notices a change that can move any assignment to another router. */
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 

@@ -108,7 +108,7 @@ export class PullRelay implements PullSupplyPort, AsyncDisposable {
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, void, void> {
     const { local } = this.#parts;
-    const share = {
+    const assignment = {
       ...request,
       maxInFlight: Math.max(
         1,
@@ -120,9 +120,9 @@ export class PullRelay implements PullSupplyPort, AsyncDisposable {
     const merged = new MergedBatches();
     const waits = new MergedWaits();
     const add: AddStream = (batches) => merged.add(waits.of(batches));
-    const own = add(local.pull(share, either));
+    const own = add(local.pull(assignment, either));
     try {
-      void this.#followOthers(share, add, own, either);
+      void this.#followOthers(assignment, add, own, either);
       yield* merged;
     } finally {
       leaving.abort();

@@ -10,11 +10,11 @@ import { type Lease, NodeLease } from "../../metadata/consensus/node_lease.ts";
 import { commitOffsets } from "../../metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import {
+  assignmentOf,
   isUnfenced,
-  ownedShares,
-  shareOf,
+  ownedAssignments,
   sourceIdFor,
-} from "../../metadata/state/pull_shares.ts";
+} from "../../metadata/state/pull_assignments.ts";
 import { sourceIdsOf } from "../../metadata/state/selection.ts";
 import type { Metric } from "../../monitor/sample.ts";
 import type { Failure } from "../flow/failure.ts";
@@ -34,7 +34,7 @@ import {
 } from "./service_pulls.ts";
 import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
 import type { Reread } from "./repairs.ts";
-import type { Share } from "./stored_share.ts";
+import type { Assignment } from "./stored_assignment.ts";
 import type { TenureParts } from "./tenure.ts";
 import { Tenures } from "./tenures.ts";
 import { LocalChanges } from "./local_changes.ts";
@@ -77,7 +77,7 @@ const services = Symbol("services");
 export class PullSupervisor {
   readonly #parts: PullSupervisorParts;
   readonly #ports: PullPorts;
-  /** By share, registration and address. If one of these changes, a new pull starts. */
+  /** By assignment, registration and address. If one of these changes, a new pull starts. */
   readonly #pulls: Map<string, SourcePull> = new Map();
   /** The keys of these pulls, by the id of their local source. */
   readonly #keys: Map<string | typeof services, readonly string[]> = new Map();
@@ -107,9 +107,9 @@ export class PullSupervisor {
       ...parts,
       ...parts.lateWrites,
       repairer: parts.intake.repairer,
-      reread: (share, read) => this.#reread(share, read),
+      reread: (assignment, read) => this.#reread(assignment, read),
       lease: () => this.#lease?.current,
-      owns: (share) => this.#owns(share),
+      owns: (assignment) => this.#owns(assignment),
       changed: (sourceId) => this.changed(sourceId),
     });
   }
@@ -141,7 +141,7 @@ export class PullSupervisor {
     if (this.#pulls.size + this.#stopping.size > 0) this.changed();
   }
 
-  /** Another router can add a doubt to the record of a share. */
+  /** Another router can add a doubt to the record of an assignment. */
   checkpointSaved(serviceId: string): void {
     this.#tenures.wake(serviceId);
   }
@@ -254,7 +254,7 @@ export class PullSupervisor {
     this.#lease?.endIfUnlisted();
     this.#tenures.look();
     const lease = this.#lease?.current;
-    const kept = this.#tenures.sharesIn("keeping");
+    const kept = this.#tenures.assignmentsIn("keeping");
     const keeps: Keeps = (sourceId, partition) =>
       kept.some((it) => it.sourceId === sourceId && it.partition === partition);
     if (this.#ownership.hasChanged(lease)) this.#locals.markAll();
@@ -272,12 +272,12 @@ export class PullSupervisor {
       if (this.#isPulledAnywhere(id) || state.services.get(id)) continue;
       this.#pulledHere.delete(id);
     }
-    // A new pull waits for the ending ones of its share, so all ends come first.
+    // A new pull waits for the ending ones of its assignment, so all ends come first.
     for (const [id, pulls] of wanted) this.#keepOnly(id, pulls);
     for (const [key, begin] of wanted.values().flatMap((pulls) => pulls)) {
       if (!this.#pulls.has(key)) this.#pulls.set(key, begin());
     }
-    // After an edit, a share can need a claim before its next record.
+    // After an edit, an assignment can need a claim before its next record.
     this.#tenures.look();
   }
 
@@ -316,18 +316,18 @@ export class PullSupervisor {
       ...addressed.filter(({ partitions }) => partitions > 0).map(idOf),
     ]);
     const reachable = lease ? sources.filter(({ endpoint }) => endpoint) : [];
-    const shares = ownedShares(reachable, state.nodes, nodeId, keeps)
+    const assignments = ownedAssignments(reachable, state.nodes, nodeId, keeps)
       .filter(({ sourceId }) => this.#parts.mayPull?.(sourceId) ?? true);
     this.#unfenced = new Set(
       [
-        ...shares.filter(isUnfenced),
+        ...assignments.filter(isUnfenced),
         // The next owner has not started, and will start behind these offsets.
-        ...this.#tenures.sharesIn("keeping", "draining"),
+        ...this.#tenures.assignmentsIn("keeping", "draining"),
       ].map(idOf),
     );
     return new Map(
       [
-        ...shares.map(registeredPull),
+        ...assignments.map(registeredPull),
         ...addressed.flatMap((source) =>
           this.partitionsOf(
             { ...source, partitions: source.partitions || 1 },
@@ -385,10 +385,10 @@ export class PullSupervisor {
     return pull;
   }
 
-  #reread(share: Share, read: Reread): Promise<void> {
+  #reread(assignment: Assignment, read: Reread): Promise<void> {
     const target = {
-      ...share,
-      consumerId: this.#consumerOf(share.partition),
+      ...assignment,
+      consumerId: this.#consumerOf(assignment.partition),
       inFlightMax: this.#windowRecords,
     };
     return reread(this.#parts, target, read);
@@ -401,7 +401,7 @@ export class PullSupervisor {
 
   #begin(
     target: Omit<PullTarget, "consumerId" | "inFlightMax">,
-    shares: number,
+    assignments: number,
     lease: Lease | undefined,
   ): SourcePull {
     const { sourceId, partition } = target;
@@ -417,7 +417,7 @@ export class PullSupervisor {
         ...target,
         tenure,
         consumerId: this.#consumerOf(partition),
-        inFlightMax: Math.max(1, Math.floor(this.#windowRecords / shares)),
+        inFlightMax: Math.max(1, Math.floor(this.#windowRecords / assignments)),
       },
       this.#ports,
       earlier,
@@ -463,8 +463,8 @@ export class PullSupervisor {
     { sourceId, partition }: Pick<PartitionCommit, "sourceId" | "partition">,
   ): boolean {
     const { replicated: { state }, nodeId } = this.#parts;
-    const share = shareOf(state.services.get(sourceId), partition);
-    return state.nodes.pullOwner(sourceId, share)?.nodeId === nodeId;
+    const assignment = assignmentOf(state.services.get(sourceId), partition);
+    return state.nodes.pullOwner(sourceId, assignment)?.nodeId === nodeId;
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Acts on the doubts of a share when their waits are over. If this tenure has watched a doubt from its start, the
+ * Acts on the doubts of an assignment when their waits are over. If this tenure has watched a doubt from its start, the
  * stages write the kept records once more. Otherwise they get the records from the source again. If the source cannot
  * go back, or the stage is gone, the router reports that.
  */
@@ -19,15 +19,15 @@ import {
   type StoreChange,
 } from "./in_doubt_writes.ts";
 import {
+  type AssignmentRecord,
   type InDoubtWrite,
   isOfLease,
   type Position,
   repaired,
   rereadOf,
-  type ShareRecord,
   withReread,
-} from "./share_record.ts";
-import type { Share } from "./stored_share.ts";
+} from "./assignment_record.ts";
+import type { Assignment } from "./stored_assignment.ts";
 
 /** A read from an earlier cursor up to the stored one, which stays as it is. */
 export interface Reread {
@@ -40,14 +40,14 @@ export interface Reread {
 export interface RepairsParts {
   readonly clock: Clock;
   readonly repairer: Pick<Repairer, keyof Repairer>;
-  readonly positionOf: (share: Share) => Position;
+  readonly positionOf: (assignment: Assignment) => Position;
   /** False if the operator wants only a report. */
   readonly mayRepair: boolean;
   /** Rejects with DataLoss if it cannot succeed later. */
-  readonly reread: (share: Share, read: Reread) => Promise<void>;
+  readonly reread: (assignment: Assignment, read: Reread) => Promise<void>;
   /** Says that these targets can have old values. A second report with the same id stores no second gap. */
   readonly report: (
-    share: Share,
+    assignment: Assignment,
     id: string,
     writers: readonly Writer[],
   ) => Promise<void>;
@@ -55,12 +55,12 @@ export interface RepairsParts {
 
 interface RepairingTenure {
   readonly store: StoreChange;
-  /** Runs `work` while no pull of the share reads. */
+  /** Runs `work` while no pull of the assignment reads. */
   withoutPulls<T>(work: () => Promise<T>): Promise<T>;
 }
 
 export class Repairs {
-  readonly #share: Share;
+  readonly #assignment: Assignment;
   readonly #doubts: InDoubtWrites;
   readonly #parts: RepairsParts;
   readonly #tenure: RepairingTenure;
@@ -72,19 +72,19 @@ export class Repairs {
   #writers: readonly string[] = [];
 
   constructor(
-    share: Share,
+    assignment: Assignment,
     doubts: InDoubtWrites,
     parts: RepairsParts,
     tenure: RepairingTenure,
   ) {
-    this.#share = share;
+    this.#assignment = assignment;
     this.#doubts = doubts;
     this.#parts = parts;
     this.#tenure = tenure;
   }
 
   /** Starts the repair that is due, unless one is running. */
-  look(record: ShareRecord | undefined): void {
+  look(record: AssignmentRecord | undefined): void {
     const { clock, repairer } = this.#parts, nowMs = clock.monotonicMs();
     const { fence } = this.#doubts;
     for (const watch of fence.watches) {
@@ -120,9 +120,9 @@ export class Repairs {
   }
 
   /** Reports the doubts that the tenure leaves open, if their stages or their source are gone. No owner may follow. */
-  reportLeft(record: ShareRecord | undefined): void {
+  reportLeft(record: AssignmentRecord | undefined): void {
     const { repairer } = this.#parts, { watches } = this.#doubts.fence;
-    const isReplaced = repairer.isReplaced(this.#share.sourceId);
+    const isReplaced = repairer.isReplaced(this.#assignment.sourceId);
     const names = record?.doubts.flatMap(({ leaseId, waitMs, stages }) => {
       const watch = watches.values().find(({ id }) => id === leaseId);
       const isHarmless = watch?.mayNeedRepair === false && !isReplaced;
@@ -139,7 +139,7 @@ export class Repairs {
   }
 
   #missing(names: readonly string[]): readonly string[] {
-    return this.#parts.repairer.missing(this.#share.sourceId, names);
+    return this.#parts.repairer.missing(this.#assignment.sourceId, names);
   }
 
   /** False if the doubt must be tried again. */
@@ -171,7 +171,11 @@ export class Repairs {
     if (stages.length === 0) return true;
     this.#reportMissing(stages.map(({ writer }) => writer.name));
     if (!mayRepair) {
-      await report(this.#share, leaseId, stages.map(({ writer }) => writer));
+      await report(
+        this.#assignment,
+        leaseId,
+        stages.map(({ writer }) => writer),
+      );
       return true;
     }
     const written = await Promise.all(stages.map((stage) => {
@@ -190,10 +194,10 @@ export class Repairs {
     repair: Repair,
   ): Promise<boolean> {
     const { repairer, positionOf, mayRepair, report } = this.#parts;
-    const share = this.#share;
+    const assignment = this.#assignment;
     // After a reset, the operator has chosen what the targets get.
-    if (from.epoch !== positionOf(share).epoch) return true;
-    const writers = repairer.writersOf(share.sourceId)
+    if (from.epoch !== positionOf(assignment).epoch) return true;
+    const writers = repairer.writersOf(assignment.sourceId)
       .filter((writer) => isRepaired(repair, writer));
     // A dedupe stage would drop the records.
     const stages = writers.filter(({ isBehindDedupe }) => !isBehindDedupe)
@@ -203,7 +207,7 @@ export class Repairs {
     const left = writers.filter(({ name }) =>
       !isRead || !stages.includes(name)
     );
-    if (left.length > 0) await report(share, leaseId, left);
+    if (left.length > 0) await report(assignment, leaseId, left);
     this.#reportMissing(repair.stages ?? this.#writers);
     return true;
   }
@@ -220,7 +224,12 @@ export class Repairs {
     try {
       await this.#tenure.withoutPulls(() => {
         this.#doubts.rereadFrom = place;
-        return this.#parts.reread(this.#share, { from, repair, fence, signal });
+        return this.#parts.reread(this.#assignment, {
+          from,
+          repair,
+          fence,
+          signal,
+        });
       });
       return true;
     } catch (error) {
@@ -232,7 +241,10 @@ export class Repairs {
   }
 
   get #fields(): { source: string; partition: number } {
-    return { source: this.#share.sourceId, partition: this.#share.partition };
+    return {
+      source: this.#assignment.sourceId,
+      partition: this.#assignment.partition,
+    };
   }
 }
 

@@ -2,8 +2,8 @@
 import { endpointUrl } from "../../base/address_forms.ts";
 import {
   cursorsCapability,
-  type PullShare,
-} from "../../metadata/state/pull_shares.ts";
+  type PullAssignment,
+} from "../../metadata/state/pull_assignments.ts";
 import type { PullChannels, PullTarget } from "./source_pull.ts";
 
 /** A source that a stage names by its address. */
@@ -20,12 +20,12 @@ export interface ServicePull {
   /** If it changes, a new pull starts. */
   readonly key: string;
   readonly target: Omit<PullTarget, "consumerId" | "inFlightMax">;
-  /** Number of shares of the source. */
+  /** Number of assignments of the source. */
   readonly of: number;
 }
 
 export function registeredPull(
-  { sourceId, source, partition, of }: PullShare,
+  { sourceId, source, partition, of }: PullAssignment,
 ): ServicePull {
   const url = endpointUrl(source.endpoint!);
   const renumbers = source.identity.capabilities.includes(cursorsCapability);
@@ -45,12 +45,12 @@ export function registeredPull(
 
 export function addressedPull(
   { key, sourceId, url, partitions, channels }: AddressedSource,
-  share: number,
+  assignment: number,
 ): ServicePull {
-  const partition = partitions > 0 ? share : undefined;
+  const partition = partitions > 0 ? assignment : undefined;
   return {
-    key: `${key}/${share}`,
-    target: { sourceId, partition, url, channels: channels(share) },
+    key: `${key}/${assignment}`,
+    target: { sourceId, partition, url, channels: channels(assignment) },
     of: partitions || 1,
   };
 }

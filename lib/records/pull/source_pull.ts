@@ -1,5 +1,5 @@
 /**
- * Pulls one share of a source while this node owns it. The pull starts after the committed offset, limits the records
+ * Pulls one assignment of a source while this node owns it. The pull starts after the committed offset, limits the records
  * in flight, and acks each record when it is settled. If the stream breaks or a record cannot be accepted yet, the
  * pull restarts after the committed offset. Records that are still in flight then share the ack of their first copy.
  * Records that were settled since are acked as duplicates.
@@ -56,7 +56,7 @@ export interface PullTarget {
   readonly channels?: PullChannels;
   /** Defined if the records go to the flow of another process. */
   readonly openSession?: (listener: PullListener) => PullSession;
-  /** Defined if another router can take the share over. The pull reads nothing until it is `ready`. */
+  /** Defined if another router can take the assignment over. The pull reads nothing until it is `ready`. */
   readonly tenure?:
     | { readonly fence: Fence; readonly ready: Promise<void>; wake?(): void }
     | undefined;
@@ -118,7 +118,7 @@ export function namedChannels(
   };
 }
 
-/** The pull of one share. */
+/** The pull of one assignment. */
 export class SourcePull {
   readonly target: PullTarget;
   readonly #ports: PullPorts;
@@ -196,7 +196,7 @@ export class SourcePull {
     const { tenure } = this.target;
     if (tenure) await abortable(tenure.ready, signal).catch(() => {});
     await pause(pullBeginMs, signal, this.#ports.scheduler);
-    // The pull of the first share reads the watermarks of all partitions.
+    // The pull of the first assignment reads the watermarks of all partitions.
     const asks = !this.target.partition && !this.target.local;
     await Promise.all([
       this.#run(signal),

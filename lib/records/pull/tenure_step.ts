@@ -1,12 +1,12 @@
 // Pure: no I/O, no clock, no randomness.
 /** The states of a tenure, and what it does next. */
-import { handoverMs, keepShareMs, pullBeginMs } from "../limits.ts";
+import { handoverMs, keepAssignmentMs, pullBeginMs } from "../limits.ts";
 
 export type Phase =
-  /** The share is not claimed yet, and no pull reads. */
+  /** The assignment is not claimed yet, and no pull reads. */
   | "waiting"
   | "reading"
-  /** Another router owns the share now. This one reads on, because only it can repair from memory. */
+  /** Another router owns the assignment now. This one reads on, because only it can repair from memory. */
   | "keeping"
   /** No pull reads, and the records in flight may still settle. */
   | "draining"
@@ -23,14 +23,14 @@ export interface TenureState {
 
 export interface TenureFacts {
   readonly nowMs: number;
-  /** By the stored record. With `never`, no router has ever claimed the share. With `nobody`, it is free or its lease is lost. */
+  /** By the stored record. With `never`, no router has ever claimed the assignment. With `nobody`, it is free or its lease is lost. */
   readonly holder: "never" | "nobody" | "other" | "me";
   /** True if the cluster has no other member. */
   readonly isAlone: boolean;
   /** False if this router is the holder, or if nobody needs to know: it is alone, and no late write can do harm. */
   readonly needsClaim: boolean;
   readonly isOwner: boolean;
-  /** True until the earlier tenure of the share on this router has ended. */
+  /** True until the earlier tenure of the assignment on this router has ended. */
   readonly hasEarlier: boolean;
   readonly hasPulls: boolean;
   /** False if all pulls are ending. Their pipeline can be gone, so a repair would find no stage. */
@@ -64,7 +64,8 @@ export function nextPhase(state: TenureState, facts: TenureFacts): Phase {
     case "keeping":
       if (isOver) return "withdrawing";
       if (isOwner) return "reading";
-      return facts.hasMemory && (phase === "reading" || forMs < keepShareMs)
+      return facts.hasMemory &&
+          (phase === "reading" || forMs < keepAssignmentMs)
         ? "keeping"
         : "draining";
     case "draining":
@@ -89,7 +90,7 @@ export function workOf(
   const mayClaim = facts.needsClaim && facts.holder !== "other";
   switch (phase) {
     case "waiting": {
-      // A router that was alone until now must be the first to claim the shares that it pulls.
+      // A router that was alone until now must be the first to claim the assignments that it pulls.
       const yields = facts.holder === "never" && !facts.isAlone &&
         facts.nowMs - sinceMs < pullBeginMs;
       return mayClaim && !yields && !facts.hasEarlier ? "claim" : undefined;

@@ -1,5 +1,5 @@
 /**
- * The tenures of the shares that this router pulls, or has not released yet. A tenure without records and doubts
+ * The tenures of the assignments that this router pulls, or has not released yet. A tenure without records and doubts
  * is at rest, and gets no look until something wakes it:
  *
  *   a call begins with its records, or a pull ends      the tenure itself
@@ -9,9 +9,13 @@
 import { onBeat } from "../../base/scheduler.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import { nodeLeaveMs } from "../../metadata/limits.ts";
-import { leftSharesLookMs, tenuresLookMs, watchedBytesMax } from "../limits.ts";
-import { LeftShares } from "./left_shares.ts";
-import { type Share, shareKey } from "./stored_share.ts";
+import {
+  leftAssignmentsLookMs,
+  tenuresLookMs,
+  watchedBytesMax,
+} from "../limits.ts";
+import { LeftAssignments } from "./left_assignments.ts";
+import { type Assignment, assignmentKey } from "./stored_assignment.ts";
 import { Tenure, type TenureParts } from "./tenure.ts";
 import type { Phase } from "./tenure_step.ts";
 import { Ownership } from "./ownership.ts";
@@ -30,15 +34,15 @@ export interface TenuresParts
 }
 
 export class Tenures {
-  /** Shares that this router has taken from one that had lost its lease. */
+  /** Assignments that this router has taken from one that had lost its lease. */
   takeovers = 0;
   readonly #parts: TenuresParts & TenureParts;
-  /** By the key of their share. */
+  /** By the key of their assignment. */
   readonly #latest: Map<string, Tenure> = new Map();
   readonly #unreleased: Set<Tenure> = new Set();
   readonly #awake: Set<Tenure> = new Set();
   readonly #ownership: Ownership;
-  readonly #left: LeftShares;
+  readonly #left: LeftAssignments;
   #leftLook:
     | { readonly atMs: number; readonly ending: AbortController }
     | undefined;
@@ -56,7 +60,7 @@ export class Tenures {
       stopped: this.#stopped.signal,
     };
     this.#ownership = new Ownership(parts.replicated);
-    this.#left = new LeftShares(parts.replicated, parts.dataDir);
+    this.#left = new LeftAssignments(parts.replicated, parts.dataDir);
   }
 
   /** Looks at the tenures from now on. */
@@ -69,11 +73,11 @@ export class Tenures {
     });
   }
 
-  /** The running tenure of a share, or a new one. The caller must add a pull to it at once. */
-  of(share: Share, lease: Lease): Tenure {
-    const key = shareKey(share), earlier = this.#latest.get(key);
+  /** The running tenure of an assignment, or a new one. The caller must add a pull to it at once. */
+  of(assignment: Assignment, lease: Lease): Tenure {
+    const key = assignmentKey(assignment), earlier = this.#latest.get(key);
     if (earlier && takesPulls.has(earlier.phase)) return earlier;
-    const tenure = new Tenure(share, lease, this.#parts, earlier);
+    const tenure = new Tenure(assignment, lease, this.#parts, earlier);
     this.#latest.set(key, tenure);
     this.#unreleased.add(tenure);
     this.#awake.add(tenure);
@@ -91,7 +95,7 @@ export class Tenures {
     }
   }
 
-  /** Does nothing unless `key` is that of a share with a tenure. */
+  /** Does nothing unless `key` is that of an assignment with a tenure. */
   wake(key: string): void {
     const tenure = this.#latest.get(key);
     if (tenure) this.#awake.add(tenure);
@@ -109,15 +113,15 @@ export class Tenures {
     return stored.every(Boolean);
   }
 
-  /** The shares whose tenures are in one of these phases. */
-  sharesIn(...phases: readonly ("keeping" | "draining")[]): Share[] {
+  /** The assignments whose tenures are in one of these phases. */
+  assignmentsIn(...phases: readonly ("keeping" | "draining")[]): Assignment[] {
     return [...this.#awake].filter(({ phase }) =>
       phases.some((it) => it === phase)
     )
-      .map(({ share }) => share);
+      .map(({ assignment }) => assignment);
   }
 
-  /** Closes all fences, and releases the shares if the cluster answers in time. Idempotent. */
+  /** Closes all fences, and releases the assignments if the cluster answers in time. Idempotent. */
   async close(): Promise<void> {
     this.#cancelLook?.();
     this.#leftLook?.ending.abort();
@@ -143,7 +147,7 @@ export class Tenures {
   #releaseLeft(): void {
     const atMs = this.#parts.clock.monotonicMs(), lease = this.#parts.lease();
     const last = this.#leftLook;
-    if (!lease || last && atMs - last.atMs < leftSharesLookMs) return;
+    if (!lease || last && atMs - last.atMs < leftAssignmentsLookMs) return;
     last?.ending.abort();
     const ending = new AbortController();
     this.#leftLook = { atMs, ending };

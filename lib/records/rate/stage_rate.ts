@@ -5,13 +5,13 @@ import {
   rateFirstLateMs,
   rateLookMsMax,
 } from "../limits.ts";
-import type { RateShare } from "./rate_share.ts";
+import type { RateQuota } from "./rate_quota.ts";
 import { RateWindow, type Spent } from "./rate_window.ts";
 
 export class StageRate {
   readonly #window: RateWindow;
   /** Undefined in a process that has no cluster. */
-  #share: RateShare | undefined;
+  #quota: RateQuota | undefined;
   /** The durations of the latest calls. */
   readonly #callsMs: number[] = [];
   /** The records of the call that is about to begin. */
@@ -20,8 +20,8 @@ export class StageRate {
   /** At this time, the first calls have surely arrived. */
   #connectedMs: number | undefined;
 
-  constructor(perSecond: number, share?: RateShare) {
-    this.#share = share;
+  constructor(perSecond: number, quota?: RateQuota) {
+    this.#quota = quota;
     this.#window = new RateWindow(perSecond);
   }
 
@@ -30,22 +30,22 @@ export class StageRate {
   }
 
   /** The records that were sent still count. */
-  change(perSecond: number, share: RateShare | undefined): void {
+  change(perSecond: number, quota: RateQuota | undefined): void {
     this.#window.perSecond = perSecond;
-    this.#share = share;
+    this.#quota = quota;
   }
 
   /** The most records that a call can have now. */
   allowed(nowMs: number): number {
-    const shared = this.#share?.allowed(nowMs) ?? Infinity;
+    const shared = this.#quota?.allowed(nowMs) ?? Infinity;
     return Math.min(this.#window.allowed(nowMs), shared);
   }
 
   /** Notes that this many records of the stage wait for the rate. Returns the time after which the stage should ask again. */
   waitMs(nowMs: number, records: number): number {
     const wanted = Math.min(Math.max(1, records), this.#window.allowed(nowMs));
-    const dueInMs = wanted > 0 && this.#share
-      ? this.#share.waitMs(nowMs, wanted)
+    const dueInMs = wanted > 0 && this.#quota
+      ? this.#quota.waitMs(nowMs, wanted)
       : this.#window.waitMs(nowMs);
     const ms = Math.min(dueInMs, rateLookMsMax);
     const callMs = this.#window.savedMsMax;
@@ -58,7 +58,7 @@ export class StageRate {
   /** Counts the records of a request, just before it is sent. */
   spend(records: number, nowMs: number): void {
     this.#unsent = this.#window.spend(records, nowMs);
-    this.#share?.spend(records, nowMs);
+    this.#quota?.spend(records, nowMs);
   }
 
   /** True if records have waited for the rate lately. */
@@ -78,7 +78,7 @@ export class StageRate {
       ? 0
       : Math.max(0, this.#connectedMs - startMs);
     if (spent && assumedMs > 0) this.#window.correct(spent, assumedMs, 0);
-    const endShared = this.#share?.beginCall(startMs);
+    const endShared = this.#quota?.beginCall(startMs);
     return (endMs, cached = 0) => {
       const ms = endMs - startMs;
       this.#window.savedMsMax = Math.min(ms, usualMs);

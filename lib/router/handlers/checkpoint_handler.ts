@@ -31,7 +31,7 @@ import { checkpointBytesMax } from "../../metadata/limits.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
-import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
+import { assignmentKeysPrefix } from "../../records/pull/stored_assignment.ts";
 import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import { audit } from "./audit.ts";
@@ -225,7 +225,9 @@ export class CheckpointHandler implements CheckpointHandlers {
     context,
   ) => {
     requiredString("service_id", serviceId);
-    for (const prefix of [gapKeysPrefix, shareKeysPrefix, turnKeysPrefix]) {
+    for (
+      const prefix of [gapKeysPrefix, assignmentKeysPrefix, turnKeysPrefix]
+    ) {
       if (!serviceId.startsWith(prefix)) continue;
       const rule = `must not begin with "${prefix}", which routers use`;
       throw invalidArgument("service_id", rule, serviceId);

@@ -32,7 +32,7 @@ import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { serviceLabelsMax } from "../../metadata/limits.ts";
 import { refusalError } from "../../metadata/state/answer.ts";
-import { badSourceId } from "../../metadata/state/pull_shares.ts";
+import { badSourceId } from "../../metadata/state/pull_assignments.ts";
 import { checkedService } from "../../metadata/state/service_rules.ts";
 import { healthOf } from "../../metadata/state/listings.ts";
 import type { ServiceQuery } from "../../metadata/state/services.ts";

@@ -32,7 +32,7 @@ import type {
 import { reachOfSidecar } from "../../metadata/state/sidecar_reach.ts";
 import type { StateEvent } from "../../metadata/state/types.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
-import { configForPods } from "../../plan/pod_share.ts";
+import { configForPods } from "../../plan/pod_stages.ts";
 import { configOf } from "../../plan/stored_plan.ts";
 import { directoryFor } from "../replicas/pod_directory.ts";
 import { isReplaced } from "./is_replaced.ts";
@@ -40,7 +40,7 @@ import { nameFrom, requestIdOf } from "./request_id.ts";
 import { hasOtherLimits, newerThan, requireHeld } from "./sidecar_holder.ts";
 import { asTold, changedHealth, knowsAll, leaseOf } from "./sidecar_reports.ts";
 import { sidecarOf } from "./sidecar_request.ts";
-import { shareOf, withoutOtherSidecars } from "./sidecar_share.ts";
+import { podStagesOf, withoutOtherSidecars } from "./pod_stages.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import { memoized } from "../../base/memoized.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
@@ -78,7 +78,7 @@ export class SidecarHandler {
     );
     const { sidecars, assignments } = this.#replicated.state;
     const entered = sidecars.get(sidecarId);
-    const { held, ...rest } = shareOf(assignments.of(sidecarId), reach);
+    const { held, ...rest } = podStagesOf(assignments.of(sidecarId), reach);
     // Made before any await, as pipelines may change later.
     const initialAssignments = held.map(({ assignment }) =>
       this.#whole(assignment, reach)
@@ -135,7 +135,10 @@ export class SidecarHandler {
         return this.#refused(request);
       }
       const reach = context.reach ?? reachOfSidecar(state, sidecar);
-      const { held, ...rest } = shareOf(state.assignments.of(sidecarId), reach);
+      const { held, ...rest } = podStagesOf(
+        state.assignments.of(sidecarId),
+        reach,
+      );
       const directory = request.directory &&
         directoryFor(state, sidecarId, request.directory, reach);
       const { commands, versions } = known && knowsAll(sidecar, known, held)
@@ -165,7 +168,7 @@ export class SidecarHandler {
     requireHeld(state.sidecars.get(sidecarId), sidecarId, registrationId);
     // Without an await, so that no change is missed between the two.
     const index = metadata.appliedIndex;
-    const { held } = shareOf(state.assignments.of(sidecarId), reach);
+    const { held } = podStagesOf(state.assignments.of(sidecarId), reach);
     const lost = new Set(Object.keys(known?.versions ?? {}));
     for (const { assignment } of held) lost.delete(assignment.pipelineId);
     for (const pipelineId of lost) {

@@ -9,7 +9,7 @@ import { encodeCommand } from "../../../lib/metadata/state/command.ts";
 import {
   sourceIdFor,
   sourceIdLabel,
-} from "../../../lib/metadata/state/pull_shares.ts";
+} from "../../../lib/metadata/state/pull_assignments.ts";
 import { State } from "../../../lib/metadata/state/state.ts";
 import type { ServedStage } from "../../../lib/records/flow/ports.ts";
 import { directoryFor } from "../../../lib/router/replicas/pod_directory.ts";

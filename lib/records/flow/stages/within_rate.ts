@@ -1,7 +1,7 @@
 /** Applies the `rate` of a stage to its calls. */
 import { cachedRecordsIn } from "../../../data/lookup_result_view.ts";
 import { log } from "../../../base/log.ts";
-import { RateShare } from "../../rate/rate_share.ts";
+import { RateQuota } from "../../rate/rate_quota.ts";
 import { StageRate } from "../../rate/stage_rate.ts";
 import type { StageScope } from "./stage_scope.ts";
 
@@ -30,7 +30,7 @@ export function adoptRate({ settings, counters, run }: StageScope): void {
   }
   const { rates, clock, warn = log.warn } = run.context.ports;
   const named = { pipelineId: run.pipeline.id, stageId, rate };
-  const share = rates && new RateShare(named, { rates, clock, warn });
-  if (counters.rate) counters.rate.change(rate, share);
-  else counters.rate = new StageRate(rate, share);
+  const quota = rates && new RateQuota(named, { rates, clock, warn });
+  if (counters.rate) counters.rate.change(rate, quota);
+  else counters.rate = new StageRate(rate, quota);
 }

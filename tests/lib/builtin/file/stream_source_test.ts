@@ -7,7 +7,7 @@ import { fileSource } from "../../../../lib/builtin/file/definition.ts";
 import { download } from "../../../../lib/builtin/file/download.ts";
 import { driver } from "../../../../lib/builtin/file/source.ts";
 import type { Reader } from "../../../../lib/connector/contract.ts";
-import { InputShare } from "../../../../lib/connector/source/input_share.ts";
+import { InputProgress } from "../../../../lib/connector/source/input_progress.ts";
 import { recordsOf } from "../../../fixtures/drivers/batches.ts";
 import {
   optionsOf,
@@ -37,7 +37,7 @@ function runOf(id = "run", texts = new Map<string, string>()) {
     id,
     outputClosed: () => Promise.resolve(),
     awsKeys: () => Promise.reject(),
-    input: new InputShare(),
+    input: new InputProgress(),
     wrote: () => {},
   };
   return { ...stageOf(), memory, run };

@@ -5,7 +5,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { fileSource } from "../../../../lib/builtin/file/definition.ts";
 import { driver } from "../../../../lib/builtin/file/source.ts";
 import { snapshotOf, typeOf } from "../../../../lib/connector/snapshot.ts";
-import { InputShare } from "../../../../lib/connector/source/input_share.ts";
+import { InputProgress } from "../../../../lib/connector/source/input_progress.ts";
 import { recordsOf } from "../../../fixtures/drivers/batches.ts";
 import {
   optionsOf,
@@ -35,7 +35,7 @@ async function setAt(path: string, more: object = {}, cursor?: string) {
       id: "run",
       outputClosed: () => Promise.resolve(),
       awsKeys: () => Promise.reject(),
-      input: new InputShare(),
+      input: new InputProgress(),
       wrote: () => {},
     },
     memory: {

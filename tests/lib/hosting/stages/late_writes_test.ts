@@ -29,7 +29,7 @@ const topic = 'connector: { kafka: { brokers: ["127.0.0.1:1"], topic: out } }';
 const index = (options: string) =>
   `connector: { opensearch: { url: "http://127.0.0.1:1", index: a, ${options} } }`;
 const code = 'code: "export default (record) => record"';
-const share = { sourceId: "p/in", partition: 0 };
+const assignment = { sourceId: "p/in", partition: 0 };
 
 function stagesOf(plan: Plan): readonly CompiledStage[] {
   const result = runnable(plan);
@@ -156,7 +156,7 @@ Deno.test("a place has a cursor only if the source can go back to it", async () 
     await using cluster = await stored(planFrom({ in: source, out: topic }));
     await replicatedCursors(cluster.replicated)
       .save("p/in", 0, { cursor, epoch, reserved: 1n });
-    assertEquals(cluster.lateWrites.positionOf(share), {
+    assertEquals(cluster.lateWrites.positionOf(assignment), {
       cursor: isUsable ? cursor : undefined,
       epoch: 0,
     }, source);
@@ -171,7 +171,7 @@ Deno.test("a query reads the latest row of a key, and a log reads the same recor
     ] as const
   ) {
     await using cluster = await stored(planFrom({ in: source, out: topic }));
-    assertEquals(cluster.lateWrites.readsLatest(share), expected, source);
+    assertEquals(cluster.lateWrites.readsLatest(assignment), expected, source);
   }
 });
 
@@ -199,7 +199,9 @@ Deno.test("a write without a repair is one gap at a target that is known to repl
     const stop = onWarning((text) =>
       warnings += Number(/^A write may have arrived/.test(text))
     );
-    await cluster.lateWrites.report(share, "a", [writer, writer]).finally(stop);
+    await cluster.lateWrites.report(assignment, "a", [writer, writer]).finally(
+      stop,
+    );
     const open = openGaps(cluster.replicated.state, "p");
     assertEquals([Number(open[0]?.gaps.count ?? 0), warnings], [
       gaps,

@@ -3,7 +3,7 @@ import { cursorKey } from "../../../../lib/connector/cursor/cursor_store.ts";
 import { gapKeysPrefix } from "../../../../lib/hosting/stages/gap_checkpoints.ts";
 import type { NameKind, Reach } from "../../../../lib/net/access/reach.ts";
 import { progressName } from "../../../../lib/records/flow/admission/progress_name.ts";
-import { shareKeysPrefix } from "../../../../lib/records/pull/stored_share.ts";
+import { assignmentKeysPrefix } from "../../../../lib/records/pull/stored_assignment.ts";
 import { turnKeysPrefix } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
@@ -45,7 +45,7 @@ Deno.test("Reach lacks a service whose id matches, if its name does not", () => 
 });
 
 Deno.test("Reach has the cursors of its sources, and never the checkpoints of routers", () => {
-  const ofRouters = [gapKeysPrefix, shareKeysPrefix, turnKeysPrefix];
+  const ofRouters = [gapKeysPrefix, assignmentKeysPrefix, turnKeysPrefix];
   assertReaches(
     reachOf("c*,shop"),
     "checkpoint",

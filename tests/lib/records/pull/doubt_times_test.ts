@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { DoubtTimes } from "../../../../lib/records/pull/doubt_times.ts";
-import type { InDoubtWrite } from "../../../../lib/records/pull/share_record.ts";
+import type { InDoubtWrite } from "../../../../lib/records/pull/assignment_record.ts";
 
 Deno.test("a wait begins when records settle or none is in flight, and again when a call joins", () => {
   const times = new DoubtTimes();

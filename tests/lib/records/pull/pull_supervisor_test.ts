@@ -20,7 +20,7 @@ import { nodeNamed } from "../../../fixtures/state/machine.ts";
 import { register } from "../../../fixtures/state/services.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 import { pullLookMs, tenuresLookMs } from "../../../../lib/records/limits.ts";
-import { shareKey } from "../../../../lib/records/pull/stored_share.ts";
+import { assignmentKey } from "../../../../lib/records/pull/stored_assignment.ts";
 
 /** Runs `work` with a supervisor that pulls the source `ticks`, and a count of its pulls. */
 async function pulling(
@@ -183,7 +183,7 @@ Deno.test("PullSupervisor.commit() leaves the offset of a connector's partition 
   await pulling(cluster, 1, work, undefined, locals);
 });
 
-Deno.test("an idle share gets no look until its record, its pipeline or a service changes", async () => {
+Deno.test("an idle assignment gets no look until its record, its pipeline or a service changes", async () => {
   await using cluster = await StateCluster.start(1);
   let looks = 0;
   const looksAfter = async (change: () => void, ms: number) => {
@@ -194,7 +194,7 @@ Deno.test("an idle share gets no look until its record, its pipeline or a servic
   };
   await pulling(cluster, 1, async (supervisor) => {
     await cluster.time.advance(tenuresLookMs);
-    const key = shareKey({ sourceId: "ticks", partition: 0 });
+    const key = assignmentKey({ sourceId: "ticks", partition: 0 });
     assertEquals([
       await looksAfter(() => supervisor.checkpointSaved("other"), 10_000),
       await looksAfter(() => supervisor.checkpointSaved(key), tenuresLookMs),
@@ -208,7 +208,7 @@ Deno.test("an idle share gets no look until its record, its pipeline or a servic
   });
 });
 
-Deno.test("the pull of an idle share ends one look after its lease", async () => {
+Deno.test("the pull of an idle assignment ends one look after its lease", async () => {
   await using cluster = await StateCluster.start(3, steadyLead);
   const nodeId = await cluster.follower();
   const { nodes, checkpoints } = cluster.node(nodeId).replicated.state;

@@ -1,6 +1,9 @@
 /** The rules that the simulation in `tests/handover/` does not reach. */
 import { assertEquals } from "@std/assert";
-import { keepShareMs, pullBeginMs } from "../../../../lib/records/limits.ts";
+import {
+  keepAssignmentMs,
+  pullBeginMs,
+} from "../../../../lib/records/limits.ts";
 import {
   nextPhase,
   type Phase,
@@ -51,25 +54,30 @@ const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
   ["a router that was alone claims what it reads", "reading", {
     holder: "never",
   }, "reading claim"],
-  ["also if the share has a new owner", "reading", {
+  ["also if the assignment has a new owner", "reading", {
     holder: "never",
     isOwner: false,
   }, "draining claim"],
-  ["a share that moves on is not claimed", "waiting", {
+  ["an assignment that moves on is not claimed", "waiting", {
     holder: "nobody",
     isOwner: false,
   }, "withdrawing"],
   ["the memory is kept for a time", "keeping", {
     ...disowned,
-    nowMs: keepShareMs - 1,
+    nowMs: keepAssignmentMs - 1,
   }, "keeping repair"],
   [
     "but not forever",
     "keeping",
-    { ...disowned, nowMs: keepShareMs },
+    { ...disowned, nowMs: keepAssignmentMs },
     "draining",
   ],
-  ["a share can come back", "keeping", { hasMemory: true }, "reading repair"],
+  [
+    "an assignment can come back",
+    "keeping",
+    { hasMemory: true },
+    "reading repair",
+  ],
   [
     "held acks can settle in a handover",
     "draining",
@@ -100,7 +108,7 @@ const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
     "ended",
   ],
   [
-    "an unused tenure does not release the share of the earlier one",
+    "an unused tenure does not release the assignment of the earlier one",
     "releasing",
     { hasEarlier: true },
     "releasing",

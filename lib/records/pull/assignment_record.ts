@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * What the cluster keeps about one share of a source: the lease that holds it, and the doubts about its writes. It is
+ * What the cluster keeps about one assignment of a source: the lease that holds it, and the doubts about its writes. It is
  * stored as JSON, and later versions must read this form.
  */
 import { doubtsMax } from "../limits.ts";
@@ -36,8 +36,8 @@ export interface Suspects {
   readonly keys: readonly string[];
 }
 
-export interface ShareRecord {
-  /** The id of a lease. Undefined after its router has released the share. */
+export interface AssignmentRecord {
+  /** The id of a lease. Undefined after its router has released the assignment. */
   readonly holder?: string | undefined;
   /** In the order of their places. No place is after the present cursor, so a reread skips nothing. */
   readonly doubts: readonly InDoubtWrite[];
@@ -45,7 +45,7 @@ export interface ShareRecord {
   readonly tracksFresh?: true;
 }
 
-export const freeShare: ShareRecord = { doubts: [] };
+export const freeAssignment: AssignmentRecord = { doubts: [] };
 
 /** Differs when the wait of a doubt must begin again. */
 export function waitKey(
@@ -55,7 +55,7 @@ export function waitKey(
 }
 
 export function doubtIn(
-  record: ShareRecord | undefined,
+  record: AssignmentRecord | undefined,
   id: string,
 ): InDoubtWrite | undefined {
   return record?.doubts.find(({ leaseId }) => leaseId === id);
@@ -63,15 +63,15 @@ export function doubtIn(
 
 /** `lost` describes the writes of the earlier holder, if there still is one. */
 export function claimed(
-  record: ShareRecord,
+  record: AssignmentRecord,
   leaseId: string,
   lost: Pick<InDoubtWrite, "from" | "waitMs">,
-): ShareRecord {
+): AssignmentRecord {
   const { holder, tracksFresh } = record, isFresh = lost.waitMs !== undefined;
   const doubts = record.doubts.map((doubt) =>
     tracksFresh ? doubt : { ...doubt, isFresh: false }
   );
-  const next: ShareRecord = { holder: leaseId, doubts, tracksFresh: true };
+  const next: AssignmentRecord = { holder: leaseId, doubts, tracksFresh: true };
   return holder === undefined
     ? next
     : withDoubt(next, { leaseId: holder, ...lost, isFresh });
@@ -79,9 +79,9 @@ export function claimed(
 
 /** Adds a doubt, or replaces the one with its id. */
 export function withDoubt(
-  record: ShareRecord,
+  record: AssignmentRecord,
   doubt: InDoubtWrite,
-): ShareRecord {
+): AssignmentRecord {
   const at = record.doubts.findIndex(({ leaseId }) =>
     leaseId === doubt.leaseId
   );
@@ -93,9 +93,9 @@ export function withDoubt(
 
 /** The record after all calls of a lease have ended, and none of them can be late. */
 export function withoutLease(
-  record: ShareRecord,
+  record: AssignmentRecord,
   leaseId: string,
-): ShareRecord {
+): AssignmentRecord {
   const { holder, ...free } = record, { doubts } = record;
   if (holder === leaseId) return free;
   const others = doubts.filter((doubt) => doubt.leaseId !== leaseId);
@@ -105,7 +105,10 @@ export function withoutLease(
 }
 
 /** The record after a repair. A doubt that has changed meanwhile needs another one. */
-export function repaired(record: ShareRecord, done: InDoubtWrite): ShareRecord {
+export function repaired(
+  record: AssignmentRecord,
+  done: InDoubtWrite,
+): AssignmentRecord {
   const { leaseId, from } = done, stored = doubtIn(record, leaseId);
   if (!stored || waitKey(stored) !== waitKey(done)) return record;
   return isOfLease(done)
@@ -127,9 +130,9 @@ export function rereadOf(
 
 /** The record before a reread. The doubt for it takes over from that of a lease. */
 export function withReread(
-  record: ShareRecord,
+  record: AssignmentRecord,
   doubt: InDoubtWrite,
-): ShareRecord {
+): AssignmentRecord {
   const reread = rereadOf(doubt), { leaseId } = reread;
   const { doubts } = withoutLease(repaired(record, doubt), leaseId);
   const at = doubts.findIndex((it) => it.leaseId === doubt.leaseId);

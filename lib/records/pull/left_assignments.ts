@@ -1,16 +1,16 @@
 /**
- * Releases shares that name this router although it no longer uses them. A claim can be committed after its tenure has
- * ended, or come back with a backup. A router that stops without a majority cannot release its shares at all. It
+ * Releases assignments that name this router although it no longer uses them. A claim can be committed after its tenure has
+ * ended, or come back with a backup. A router that stops without a majority cannot release its assignments at all. It
  * notes its leases in a file, so that its orderly stop does not count as a crash.
  */
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
-import { type ShareRecord, withoutLease } from "./share_record.ts";
-import { shareKeysPrefix, StoredShare } from "./stored_share.ts";
+import { type AssignmentRecord, withoutLease } from "./assignment_record.ts";
+import { assignmentKeysPrefix, StoredAssignment } from "./stored_assignment.ts";
 
-export class LeftShares {
+export class LeftAssignments {
   readonly #replicated: ReplicatedState;
   readonly #path: string | undefined;
   /** Leases of earlier runs that have no write in flight. */
@@ -25,7 +25,7 @@ export class LeftShares {
       .then((text) => text ? text.split("\n") : [], () => []);
   }
 
-  /** `leaseId` is the present lease. `isUsed` is true for the key of a share that has a tenure. */
+  /** `leaseId` is the present lease. `isUsed` is true for the key of an assignment that has a tenure. */
   async release(
     leaseId: string,
     isUsed: (key: string) => boolean,
@@ -34,9 +34,9 @@ export class LeftShares {
     const ended = await this.#ended;
     const { checkpoints } = this.#replicated.state;
     await Promise.all(
-      checkpoints.under(shareKeysPrefix).flatMap(({ serviceId: key }) => {
-        const stored = new StoredShare(this.#replicated, key);
-        const change = (record: ShareRecord): ShareRecord =>
+      checkpoints.under(assignmentKeysPrefix).flatMap(({ serviceId: key }) => {
+        const stored = new StoredAssignment(this.#replicated, key);
+        const change = (record: AssignmentRecord): AssignmentRecord =>
           [
             ...ended,
             ...record.holder === leaseId && !isUsed(key) ? [leaseId] : [],

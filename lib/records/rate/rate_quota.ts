@@ -28,7 +28,7 @@ export interface RatesPort {
   reserve(request: RateRequest): PromiseLike<Reservation>;
 }
 
-export interface SharePorts {
+export interface QuotaPorts {
   readonly rates: RatesPort;
   readonly clock: Clock;
   readonly warn: Log["warn"];
@@ -43,9 +43,9 @@ interface Permit {
   unreported?: Reservation | undefined;
 }
 
-export class RateShare {
+export class RateQuota {
   readonly #stage: Omit<RateRequest, "records">;
-  readonly #ports: SharePorts;
+  readonly #ports: QuotaPorts;
   #permit: Permit = { records: 0, fromMs: 0, untilMs: 0 };
   readonly #late: LateReservation[] = [];
   /** When the open request was sent. */
@@ -56,7 +56,7 @@ export class RateShare {
   /** Defined while the leader is silent. */
   #even: RateWindow | undefined;
 
-  constructor(stage: Omit<RateRequest, "records">, ports: SharePorts) {
+  constructor(stage: Omit<RateRequest, "records">, ports: QuotaPorts) {
     this.#stage = stage;
     this.#ports = ports;
   }

@@ -5,9 +5,9 @@ import {
   type Reservation,
 } from "../../../../lib/records/rate/rate_ledger.ts";
 import {
-  RateShare,
+  RateQuota,
   type RatesPort,
-} from "../../../../lib/records/rate/rate_share.ts";
+} from "../../../../lib/records/rate/rate_quota.ts";
 import { StageRate } from "../../../../lib/records/rate/stage_rate.ts";
 import {
   assertUsesQuota,
@@ -37,7 +37,7 @@ class Cluster implements RatesPort {
   /** Starts a process with one lane, at which this many records wait before each call. */
   start(perSecond: number, callMs = 1, waiting = 10_000) {
     const { time } = this, process = { sent: 0, isDead: false };
-    const share = new RateShare({
+    const quota = new RateQuota({
       pipelineId: "p",
       stageId: "s",
       rate: perSecond,
@@ -46,7 +46,7 @@ class Cluster implements RatesPort {
       clock: time,
       warn: (message) => void this.warnings.push(message),
     });
-    const rate = new StageRate(perSecond, share);
+    const rate = new StageRate(perSecond, quota);
     const call = (): void => {
       if (process.isDead) return;
       const nowMs = time.monotonicMs();

@@ -1,17 +1,17 @@
 import { assertEquals } from "@std/assert";
 import { doubtsMax } from "../../../../lib/records/limits.ts";
 import {
+  type AssignmentRecord,
   claimed,
-  freeShare,
+  freeAssignment,
   type InDoubtWrite,
   repaired,
-  type ShareRecord,
   withDoubt,
   withoutLease,
-} from "../../../../lib/records/pull/share_record.ts";
+} from "../../../../lib/records/pull/assignment_record.ts";
 
 const at = (cursor: string) => ({ cursor, epoch: 0 });
-const held = claimed(freeShare, "a", { from: at("0") });
+const held = claimed(freeAssignment, "a", { from: at("0") });
 
 Deno.test("a takeover leaves a fresh doubt, until the lost holder says that no write was late", () => {
   const taken = claimed(held, "b", { from: at("5"), waitMs: 30 });
@@ -26,7 +26,7 @@ Deno.test("a takeover leaves a fresh doubt, until the lost holder says that no w
 
 Deno.test("a doubt is no longer fresh if its stored record lacks tracksFresh", () => {
   const taken = claimed(held, "b", { from: at("5"), waitMs: 30 });
-  const isFresh = (record: ShareRecord) =>
+  const isFresh = (record: AssignmentRecord) =>
     claimed(record, "c", { from: at("9") }).doubts[0]!.isFresh;
   assertEquals(isFresh(withoutLease(taken, "b")), true);
   assertEquals(isFresh({ holder: "old", doubts: taken.doubts }), false);
@@ -41,7 +41,7 @@ Deno.test("a repair ends a doubt about calls, and keeps the place of a lost leas
     isFresh: true,
   };
   const calls: InDoubtWrite = { leaseId: "calls/1", from: at("7"), waitMs: 30 };
-  const both = [lease, calls].reduce(withDoubt, freeShare);
+  const both = [lease, calls].reduce(withDoubt, freeAssignment);
   assertEquals([lease, calls].reduce(repaired, both).doubts, [
     { leaseId: "a", from: at("5") },
   ]);
@@ -52,7 +52,7 @@ Deno.test("a doubt that has changed during its repair needs another one", () => 
   for (
     const change of [{ waitMs: 0 }, { stages: ["p/out"] }, { revision: 2 }]
   ) {
-    const record = withDoubt(freeShare, { ...done, ...change });
+    const record = withDoubt(freeAssignment, { ...done, ...change });
     assertEquals(repaired(record, done), record);
   }
 });
@@ -68,7 +68,7 @@ Deno.test("at the limit, a doubt without a repair goes, or else one reread cover
     }),
   );
   const stored = (doubts: InDoubtWrite[]) =>
-    doubts.reduce(withDoubt, freeShare).doubts;
+    doubts.reduce(withDoubt, freeAssignment).doubts;
   assertEquals(
     stored(doubts.with(1, { leaseId: "1", from: at("1") })),
     doubts.toSpliced(1, 1),

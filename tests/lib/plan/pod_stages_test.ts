@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { configForPods, hasRouterWork } from "../../../lib/plan/pod_share.ts";
+import { configForPods, hasRouterWork } from "../../../lib/plan/pod_stages.ts";
 import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import {

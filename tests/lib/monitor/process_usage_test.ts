@@ -1,32 +1,32 @@
 import { assert, assertEquals } from "@std/assert";
 import {
   processBounds,
-  ProcessShare,
   processUse,
-} from "../../../lib/monitor/process_share.ts";
+  UsageMeter,
+} from "../../../lib/monitor/process_usage.ts";
 
-Deno.test("ProcessShare reports memory, and the CPU time since the last call, as shares", () => {
+Deno.test("UsageMeter reports memory, and the CPU time since the last call, as shares", () => {
   let nowMs = 1_000;
   const use = { cpuMs: 500, memoryBytes: 250 };
-  const share = new ProcessShare(
+  const usage = new UsageMeter(
     { nowMs: () => nowMs, monotonicMs: () => nowMs },
     { cpus: 2, memoryBytes: 1_000 },
     () => ({ ...use }),
   );
   nowMs += 1_000;
   use.cpuMs += 500;
-  assertEquals(share.read(), { cpu: 0.25, memory: 0.25 });
-  assertEquals(share.read(), { cpu: 0, memory: 0.25 });
+  assertEquals(usage.read(), { cpu: 0.25, memory: 0.25 });
+  assertEquals(usage.read(), { cpu: 0, memory: 0.25 });
   nowMs += 100;
   use.cpuMs += 1_000;
   use.memoryBytes = 2_000;
-  assertEquals(share.read(), { cpu: 1, memory: 1 });
+  assertEquals(usage.read(), { cpu: 1, memory: 1 });
 });
 
-Deno.test("ProcessShare reports no share of memory if the limit is unknown", () => {
+Deno.test("UsageMeter reports no share of memory if the limit is unknown", () => {
   const time = { nowMs: () => 0, monotonicMs: () => 0 };
   const bounds = { cpus: 1, memoryBytes: undefined };
-  assertEquals(new ProcessShare(time, bounds).read(), { cpu: 0, memory: 0 });
+  assertEquals(new UsageMeter(time, bounds).read(), { cpu: 0, memory: 0 });
 });
 
 Deno.test("processBounds() returns the limits of the container, or else of the machine", () => {

@@ -1,29 +1,29 @@
-/** The record of one share, as a checkpoint in the replicated state. */
+/** The record of one assignment, as a checkpoint in the replicated state. */
 import { createHash } from "node:crypto";
 import { Code, hasCode } from "../../base/errors.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { noCheckpoint } from "../../metadata/state/checkpoints.ts";
-import { freeShare, type ShareRecord } from "./share_record.ts";
+import { type AssignmentRecord, freeAssignment } from "./assignment_record.ts";
 
 /** The part of a source that one router pulls. */
-export interface Share {
+export interface Assignment {
   readonly sourceId: string;
   readonly partition: number;
 }
 
 /** Begins the service id of each such checkpoint. */
-export const shareKeysPrefix = "conveyor/shares/";
+export const assignmentKeysPrefix = "conveyor/shares/";
 
 /** A source id can be as long as a whole key, so a key has its digest. */
-export function shareKey({ sourceId, partition }: Share): string {
+export function assignmentKey({ sourceId, partition }: Assignment): string {
   const name = createHash("sha256").update(sourceId).digest("hex");
-  return `${shareKeysPrefix}${name.slice(0, 32)}/${partition}/`;
+  return `${assignmentKeysPrefix}${name.slice(0, 32)}/${partition}/`;
 }
 
 /** A checkpoint in the state is replaced, and never changed. */
-const parsed: WeakMap<object, ShareRecord> = new WeakMap();
+const parsed: WeakMap<object, AssignmentRecord> = new WeakMap();
 
-export class StoredShare {
+export class StoredAssignment {
   readonly #replicated: ReplicatedState;
   readonly #key: string;
 
@@ -32,8 +32,8 @@ export class StoredShare {
     this.#key = key;
   }
 
-  /** As this router knows it. Undefined if no router has ever claimed the share. */
-  get record(): ShareRecord | undefined {
+  /** As this router knows it. Undefined if no router has ever claimed the assignment. */
+  get record(): AssignmentRecord | undefined {
     const checkpoint = this.#replicated.state.checkpoints.get(this.#key);
     if (checkpoint && !parsed.has(checkpoint)) {
       parsed.set(
@@ -46,13 +46,16 @@ export class StoredShare {
 
   /** Stores what `change` makes of the record. If another router was faster, it calls `change` again. */
   async update(
-    change: (record: ShareRecord) => ShareRecord | Promise<ShareRecord>,
+    change: (
+      record: AssignmentRecord,
+    ) => AssignmentRecord | Promise<AssignmentRecord>,
     signal: AbortSignal,
   ): Promise<void> {
     for (;;) {
       const { checkpoints } = await this.#replicated.upToDate(signal);
       const replaces = checkpoints.get(this.#key)?.checkpointId ?? noCheckpoint;
-      const before = this.record ?? freeShare, after = await change(before);
+      const before = this.record ?? freeAssignment,
+        after = await change(before);
       if (after === before) return;
       const saveCheckpoint = {
         serviceId: this.#key,

@@ -26,26 +26,26 @@ export { sourceIdLabel };
 export const cursorsCapability = "cursors";
 
 /** The part of a source that one node pulls from one replica. */
-export interface PullShare {
+export interface PullAssignment {
   readonly sourceId: string;
-  /** The active replica for this share. */
+  /** The active replica for this assignment. */
   readonly source: RegisteredService;
-  /** Undefined if the share has all partitions of the source. */
+  /** Undefined if the assignment has all partitions of the source. */
   readonly partition: number | undefined;
-  /** Number of shares of the source. */
+  /** Number of assignments of the source. */
   readonly of: number;
 }
 
-/** The shares that a node owns or `keeps`. `services` are the replicas of all sources. */
-export function ownedShares(
+/** The assignments that a node owns or `keeps`. `services` are the replicas of all sources. */
+export function ownedAssignments(
   services: readonly RegisteredService[],
   nodes: NodesView,
   nodeId: number,
   keeps: (sourceId: string, partition: number) => boolean = () => false,
-): PullShare[] {
+): PullAssignment[] {
   const sources = Map.groupBy(services, sourceIdFor);
   return [...sources].flatMap(([sourceId, replicas]) => {
-    const of = Math.max(...replicas.map(sharesOf));
+    const of = Math.max(...replicas.map(assignmentCountOf));
     return Array.from({ length: of }, (_, partition) => partition)
       .filter((partition) =>
         nodes.pullOwner(sourceId, partition)?.nodeId === nodeId ||
@@ -79,7 +79,7 @@ export function badSourceId(
  * id of its own, the source is not found among the services, so the state expects an owner for each
  * partition. But here one node pulls all partitions.
  */
-export function isUnfenced({ source, partition }: PullShare): boolean {
+export function isUnfenced({ source, partition }: PullAssignment): boolean {
   return partition === undefined &&
     source.metadata.labels[sourceIdLabel] !== undefined;
 }
@@ -95,7 +95,9 @@ function activeReplica(
 ): RegisteredService {
   if (replicas.length === 1) return replicas[0]!;
   // During an update to more partitions, only the updated replicas have the new ones.
-  const able = replicas.filter((replica) => partition < sharesOf(replica));
+  const able = replicas.filter((replica) =>
+    partition < assignmentCountOf(replica)
+  );
   const candidates = able.map((replica) => ({
     replica,
     hash: hashText(replica.identity.serviceId),
@@ -107,15 +109,17 @@ function activeReplica(
 /**
  * The partition whose owner pulls `partition`. For an unknown source, this is `partition` itself.
  */
-export function shareOf(
+export function assignmentOf(
   source: RegisteredService | undefined,
   partition: number,
 ): number {
-  return source === undefined ? partition : partition % sharesOf(source);
+  return source === undefined
+    ? partition
+    : partition % assignmentCountOf(source);
 }
 
 /** Refuses a number of partitions that nodes cannot share. */
-export function badPullShares(
+export function badPullPartitions(
   metadata: ServiceMetadata | undefined,
 ): Refused | undefined {
   const text = metadata?.labels[partitionsLabel];
@@ -132,7 +136,7 @@ function isDivided({ metadata }: RegisteredService): boolean {
   return metadata.labels[partitionsLabel] !== undefined;
 }
 
-export function sharesOf({ metadata }: RegisteredService): number {
+export function assignmentCountOf({ metadata }: RegisteredService): number {
   return partitionsIn(metadata.labels[partitionsLabel] ?? "1") ?? 1;
 }
 

@@ -11,7 +11,7 @@ const change = 0.002;
 /** Beyond this share the total was wrong, as a stale estimate is. The records are then told as infinite. */
 const overrun = 1.2;
 
-export class InputShare {
+export class InputProgress {
   readonly #tell: (records: number) => void;
   #total = 0;
   #skipped = 0;

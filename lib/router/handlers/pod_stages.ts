@@ -12,16 +12,16 @@ import type {
 import type { HeldAssignment } from "../../metadata/state/assignments.ts";
 import type { Reach } from "../../net/access/reach.ts";
 
-export interface SidecarShare {
+export interface PodStages {
   readonly held: readonly HeldAssignment[];
   /** Absent if no pipeline that is left out reads a source of the pod. */
   readonly routerSources?: RouterSources;
 }
 
-export function shareOf(
+export function podStagesOf(
   placed: readonly HeldAssignment[],
   reach: Reach | undefined,
-): SidecarShare {
+): PodStages {
   if (reach === undefined) return { held: placed };
   const { held = [], leftOut = [] } = Object.groupBy(
     placed,

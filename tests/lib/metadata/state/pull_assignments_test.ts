@@ -5,13 +5,13 @@ import {
   pullPartitionsMax,
 } from "../../../../lib/metadata/limits.ts";
 import {
-  badPullShares,
+  assignmentOf,
+  badPullPartitions,
   badSourceId,
-  ownedShares,
+  ownedAssignments,
   partitionsLabel,
-  shareOf,
   sourceIdLabel,
-} from "../../../../lib/metadata/state/pull_shares.ts";
+} from "../../../../lib/metadata/state/pull_assignments.ts";
 import {
   Machine,
   nodeNamed,
@@ -37,11 +37,13 @@ function withSource(partitions?: string): Machine {
 function owned({ state }: Machine) {
   const sources = [state.services.get("shop")!];
   return [1, 2, 3].map((nodeId) =>
-    ownedShares(sources, state.nodes, nodeId).map(({ partition }) => partition)
+    ownedAssignments(sources, state.nodes, nodeId).map(({ partition }) =>
+      partition
+    )
   );
 }
 
-Deno.test("ownedShares() assigns an undivided source to one node", () => {
+Deno.test("ownedAssignments() assigns an undivided source to one node", () => {
   const machine = withSource();
   const owner = machine.state.nodes.pullOwner("shop", 0)!.nodeId;
   assertEquals(
@@ -50,11 +52,11 @@ Deno.test("ownedShares() assigns an undivided source to one node", () => {
   );
 });
 
-Deno.test("ownedShares() assigns each partition of a divided source to one node", () => {
-  const shares = owned(withSource("64"));
-  assert(shares.every(({ length }) => length > 0));
+Deno.test("ownedAssignments() assigns each partition of a divided source to one node", () => {
+  const assignments = owned(withSource("64"));
+  assert(assignments.every(({ length }) => length > 0));
   assertEquals(
-    shares.flat().sort((a, b) => a! - b!),
+    assignments.flat().sort((a, b) => a! - b!),
     Array.from({ length: 64 }, (_, partition) => partition),
   );
 });
@@ -73,20 +75,20 @@ function withReplicas(...ids: readonly string[]): Machine {
 /** The replica that is pulled from, by partition. */
 function activeReplicas({ state }: Machine): ReadonlyMap<number, string> {
   const services = state.services.list({ includeUnhealthy: true });
-  const shares = [1, 2, 3].flatMap((id) =>
-    ownedShares(services, state.nodes, id)
+  const assignments = [1, 2, 3].flatMap((id) =>
+    ownedAssignments(services, state.nodes, id)
   );
-  assertEquals(shares.length, 64);
-  assert(shares.every(({ sourceId }) => sourceId === "shop"));
+  assertEquals(assignments.length, 64);
+  assert(assignments.every(({ sourceId }) => sourceId === "shop"));
   return new Map(
-    shares.map(({ partition, source }) => [
+    assignments.map(({ partition, source }) => [
       partition!,
       source.identity.serviceId,
     ]),
   );
 }
 
-Deno.test("ownedShares() chooses one replica of a source for each partition", () => {
+Deno.test("ownedAssignments() chooses one replica of a source for each partition", () => {
   const two = activeReplicas(withReplicas("shop-a", "shop-b"));
   assertEquals(new Set(two.values()).size, 2);
   const three = activeReplicas(withReplicas("shop-a", "shop-b", "shop-c"));
@@ -109,17 +111,17 @@ Deno.test("badSourceId() refuses an id that no offset can be committed for", () 
   }
 });
 
-Deno.test("shareOf() returns the partition whose owner pulls", () => {
+Deno.test("assignmentOf() returns the partition whose owner pulls", () => {
   const whole = withSource().state.services.get("shop");
   const divided = withSource("4").state.services.get("shop");
-  assertEquals([0, 3, 9].map((at) => shareOf(whole, at)), [0, 0, 0]);
-  assertEquals([0, 3, 9].map((at) => shareOf(divided, at)), [0, 3, 1]);
-  assertEquals(shareOf(undefined, 9), 9);
+  assertEquals([0, 3, 9].map((at) => assignmentOf(whole, at)), [0, 0, 0]);
+  assertEquals([0, 3, 9].map((at) => assignmentOf(divided, at)), [0, 3, 1]);
+  assertEquals(assignmentOf(undefined, 9), 9);
 });
 
-Deno.test("badPullShares() refuses an invalid number of partitions and names it", () => {
+Deno.test("badPullPartitions() refuses an invalid number of partitions and names it", () => {
   const refusal = (value: string) =>
-    badPullShares({
+    badPullPartitions({
       labels: { [partitionsLabel]: value },
       recordTypesHandled: [],
       maxConcurrentRequests: 0,

@@ -23,14 +23,14 @@ export interface ProcessUse {
 }
 
 /** Used shares of the limits. */
-export interface ProcessShares {
+export interface ProcessUsage {
   readonly cpu: number;
   /** 0 if the limit is unknown. */
   readonly memory: number;
 }
 
 /** Measures one process. */
-export class ProcessShare {
+export class UsageMeter {
   readonly #clock: Clock;
   readonly #bounds: ProcessBounds;
   readonly #use: () => ProcessUse;
@@ -50,7 +50,7 @@ export class ProcessShare {
   }
 
   /** The memory in use, and the CPU time since the last call. */
-  read(): ProcessShares {
+  read(): ProcessUsage {
     const nowMs = this.#clock.monotonicMs();
     const { cpuMs, memoryBytes } = this.#use();
     const passedMs = nowMs - this.#readAtMs;

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import {
-  shareOf,
+  podStagesOf,
   withoutOtherSidecars,
-} from "../../../../lib/router/handlers/sidecar_share.ts";
+} from "../../../../lib/router/handlers/pod_stages.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 import {
   Machine,
@@ -22,13 +22,13 @@ function placedAtShop() {
   return { ...machine, placed: machine.state.assignments.of("a") };
 }
 
-Deno.test("shareOf() leaves out a pipeline out of reach, and names the pod's source that it reads", () => {
+Deno.test("podStagesOf() leaves out a pipeline out of reach, and names the pod's source that it reads", () => {
   const { placed } = placedAtShop();
-  assertEquals(shareOf(placed, reachOf("shop")), {
+  assertEquals(podStagesOf(placed, reachOf("shop")), {
     held: [placed[1]!],
     routerSources: { serviceNames: ["shop"] },
   });
-  assertEquals(shareOf(placed, reachOf("*")), { held: placed });
+  assertEquals(podStagesOf(placed, reachOf("*")), { held: placed });
 });
 
 Deno.test("withoutOtherSidecars() names no other sidecar", () => {
@@ -39,7 +39,7 @@ Deno.test("withoutOtherSidecars() names no other sidecar", () => {
   assertEquals(others(withoutOtherSidecars(assignment)), []);
 });
 
-Deno.test("shareOf() names no source of another pod", () => {
+Deno.test("podStagesOf() names no source of another pod", () => {
   const machine = new Machine();
   machine.run({ registerSidecar: sidecarNamed("a", ["shop"]) });
   machine.run({ registerSidecar: sidecarNamed("b", ["enrich", "archive"]) });
@@ -48,5 +48,5 @@ Deno.test("shareOf() names no source of another pod", () => {
   });
   const placed = machine.state.assignments.of("b");
   assertEquals(placed.length, 1);
-  assertEquals(shareOf(placed, reachOf("b,enrich,archive")), { held: [] });
+  assertEquals(podStagesOf(placed, reachOf("b,enrich,archive")), { held: [] });
 });
