@@ -38,7 +38,7 @@ import type { Assignment } from "./stored_assignment.ts";
 import type { TenureParts } from "./tenure.ts";
 import { Tenures } from "./tenures.ts";
 import { LocalChanges } from "./local_changes.ts";
-import { Ownership } from "./ownership.ts";
+import { OwnerChanges } from "./owner_changes.ts";
 
 export type LateWrites = Pick<
   TenureParts,
@@ -82,7 +82,7 @@ export class PullSupervisor {
   /** The keys of these pulls, by the id of their local source. */
   readonly #keys: Map<string | typeof services, readonly string[]> = new Map();
   readonly #locals: LocalChanges = new LocalChanges();
-  readonly #ownership: Ownership;
+  readonly #ownerChanges: OwnerChanges;
   /** Pulls that no longer read and finish their records. */
   readonly #ending: Set<Promise<void>> = new Set();
   readonly #stopping: Set<SourcePull> = new Set();
@@ -102,7 +102,7 @@ export class PullSupervisor {
     this.#parts = parts;
     this.#ports = { ...parts, progress: replicatedProgress(parts.replicated) };
     this.#windowRecords = resolveFlowOptions(parts.flow).creditWindowRecords;
-    this.#ownership = new Ownership(parts.replicated);
+    this.#ownerChanges = new OwnerChanges(parts.replicated);
     this.#tenures = new Tenures({
       ...parts,
       ...parts.lateWrites,
@@ -257,7 +257,7 @@ export class PullSupervisor {
     const kept = this.#tenures.assignmentsIn("keeping");
     const keeps: Keeps = (sourceId, partition) =>
       kept.some((it) => it.sourceId === sourceId && it.partition === partition);
-    if (this.#ownership.hasChanged(lease)) this.#locals.markAll();
+    if (this.#ownerChanges.hasChanged(lease)) this.#locals.markAll();
     const wanted = new Map<string | typeof services, Wanted>();
     wanted.set(services, this.#servicePulls(lease, keeps));
     for (

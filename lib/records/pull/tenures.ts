@@ -18,7 +18,7 @@ import { LeftAssignments } from "./left_assignments.ts";
 import { type Assignment, assignmentKey } from "./stored_assignment.ts";
 import { Tenure, type TenureParts } from "./tenure.ts";
 import type { Phase } from "./tenure_step.ts";
-import { Ownership } from "./ownership.ts";
+import { OwnerChanges } from "./owner_changes.ts";
 
 const takesPulls: ReadonlySet<Phase> = new Set([
   "waiting",
@@ -41,7 +41,7 @@ export class Tenures {
   readonly #latest: Map<string, Tenure> = new Map();
   readonly #unreleased: Set<Tenure> = new Set();
   readonly #awake: Set<Tenure> = new Set();
-  readonly #ownership: Ownership;
+  readonly #ownerChanges: OwnerChanges;
   readonly #left: LeftAssignments;
   #leftLook:
     | { readonly atMs: number; readonly ending: AbortController }
@@ -59,7 +59,7 @@ export class Tenures {
       stopping: this.#stopping.signal,
       stopped: this.#stopped.signal,
     };
-    this.#ownership = new Ownership(parts.replicated);
+    this.#ownerChanges = new OwnerChanges(parts.replicated);
     this.#left = new LeftAssignments(parts.replicated, parts.dataDir);
   }
 
@@ -89,7 +89,7 @@ export class Tenures {
   }
 
   look(): void {
-    if (this.#ownership.hasChanged(this.#parts.lease())) this.wakeAll();
+    if (this.#ownerChanges.hasChanged(this.#parts.lease())) this.wakeAll();
     for (const tenure of this.#awake) {
       if (tenure.look()) this.#awake.delete(tenure);
     }

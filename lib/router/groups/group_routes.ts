@@ -27,11 +27,11 @@ import type {
 import { groupAskPauseMs, groupMoveMs } from "../limits.ts";
 import { relatedNames } from "../../base/related.ts";
 import { OpenCalls } from "./open_calls.ts";
-import { type Owner, Ownership, waitFor } from "./ownership.ts";
+import { GroupOwners, type Owner, waitFor } from "./group_owners.ts";
 
 /** What the router keeps for one assignment of a group. */
 interface Routes {
-  readonly ownership: Ownership;
+  readonly owners: GroupOwners;
   /** By partition. */
   readonly waitsSinceMs: Map<number, number>;
   /** For each replica, its instance for each partition. */
@@ -70,12 +70,12 @@ export class GroupRoutes implements GroupsPort {
       return { absence: `no service has joined the group ${quote(groupId)}` };
     }
     const { partitions } = group, partition = request.keyHash % partitions;
-    const { ownership, waitsSinceMs, instances } = this.#routesOf(group);
+    const { owners, waitsSinceMs, instances } = this.#routesOf(group);
     const absent = (reason: string, serviceId?: string): PickedMember => ({
       absence: `partition ${partition} of group ${quote(groupId)} ${reason}`,
       ...serviceId && { related: [relatedNames("service", [serviceId])] },
     });
-    const owner = this.#unlessLeaving(ownership.ownerOf(partition));
+    const owner = this.#unlessLeaving(owners.ownerOf(partition));
     if (owner.kind !== "member") {
       const nowMs = systemClock.monotonicMs();
       const sinceMs = waitsSinceMs.get(partition) ?? nowMs;
@@ -126,28 +126,28 @@ export class GroupRoutes implements GroupsPort {
   #routesOf(group: Group): Routes {
     let routes = this.#routes.get(group);
     if (routes) return routes;
-    const ownership = new Ownership(group);
-    routes = { ownership, waitsSinceMs: new Map(), instances: new WeakMap() };
+    const owners = new GroupOwners(group);
+    routes = { owners, waitsSinceMs: new Map(), instances: new WeakMap() };
     this.#routes.set(group, routes);
-    void this.#settle(group, ownership);
+    void this.#settle(group, owners);
     return routes;
   }
 
   /** Asks until the calls of earlier assignments have ended, or the group changes again. */
-  async #settle(group: Group, ownership: Ownership): Promise<void> {
+  async #settle(group: Group, owners: GroupOwners): Promise<void> {
     const { state, metadata: { appliedIndex } } = this.#replicated;
     const { groupId } = group, { signal } = this.#closing;
     while (!signal.aborted && state.groups.get(groupId) === group) {
       const answers = await Promise.all(
         this.#peers.live.map((nodeId) =>
           this.#callsAt(nodeId, groupId, appliedIndex)
-            .catch((error) => ownership.noteSilence(nodeId, messageOf(error)))
+            .catch((error) => owners.noteSilence(nodeId, messageOf(error)))
         ),
       );
       if (answers.every((calls) => calls !== undefined)) {
-        ownership.noteCalls([...this.#calls.of(groupId), ...answers.flat()]);
+        owners.noteCalls([...this.#calls.of(groupId), ...answers.flat()]);
       }
-      if (ownership.isSettled) return;
+      if (owners.isSettled) return;
       await pause(groupAskPauseMs, signal);
     }
   }

@@ -2,7 +2,7 @@
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 
-export class Ownership {
+export class OwnerChanges {
   readonly #replicated: ReplicatedState;
   #seen: readonly unknown[] = [];
 

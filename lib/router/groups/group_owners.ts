@@ -13,7 +13,7 @@ export type Owner =
     readonly serviceId?: string | undefined;
   };
 
-export class Ownership {
+export class GroupOwners {
   readonly #partitions: number;
   readonly #owners: Map<number, string> = new Map();
   readonly #releasing: Map<number, string> = new Map();
