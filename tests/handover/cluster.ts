@@ -1,5 +1,5 @@
 /**
- * Routers with the product's flow, leases, tenures and cursors. One partition goes to two sinks: `store` replaces
+ * Routers with the product's flow, leases, ownerships and cursors. One partition goes to two sinks: `store` replaces
  * by key, and `log` appends, unless the setup says otherwise.
  */
 import type { Random } from "../../lib/base/random.ts";

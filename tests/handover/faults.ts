@@ -235,7 +235,7 @@ export const allFaults: Readonly<Record<string, Fault>> = {
 
 /** Faults of many steps. They need a cluster that has had no other fault. */
 export const rareFaults = {
-  "a pause while a second tenure waits for the first": async (cluster) => {
+  "a pause while a second ownership waits for the first": async (cluster) => {
     const { world, routers } = cluster;
     const { owner, victim } = await standIn(cluster);
     await holdWrite(cluster, victim);

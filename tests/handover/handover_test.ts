@@ -115,7 +115,7 @@ for (
   });
 }
 
-test("records that wait for a full batch do not hold up the next tenure", async () => {
+test("records that wait for a full batch do not hold up the next ownership", async () => {
   const setup = { seed: testSeed, load: "unique", source: "topic" } as const;
   const cluster = new Cluster({ ...setup, logLingerMs: 60_000 });
   const { world, store, topic } = cluster;

@@ -26,7 +26,7 @@ export interface InDoubtWrite {
   readonly isFresh?: boolean | undefined;
   /** Rises when another call joins the doubt, so that its wait begins again. */
   readonly revision?: number | undefined;
-  /** By writer. A router that ends its tenure leaves them if none has changed. The next owner then needs no reread. */
+  /** By writer. A router that ends its ownership leaves them if none has changed. The next owner then needs no reread. */
   readonly suspects?: Readonly<Record<string, Suspects>> | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The watches of one tenure, and the doubts that the cluster stores for them. */
+/** The watches of one ownership, and the doubts that the cluster stores for them. */
 import type { Clock } from "../../base/clock.ts";
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
@@ -33,7 +33,7 @@ export type StoreChange = (
   change: (record: AssignmentRecord) => AssignmentRecord,
 ) => Promise<boolean>;
 
-/** Calls of this tenure that their targets can still apply. */
+/** Calls of this ownership that their targets can still apply. */
 interface OwnCalls {
   readonly watch: Watch;
   readonly from: Position;
@@ -55,15 +55,15 @@ export class InDoubtWrites {
     assignment: Assignment,
     lease: Lease,
     parts: InDoubtWritesParts,
-    tenure: Omit<FenceOwner, "watchFor">,
+    ownership: Omit<FenceOwner, "watchFor">,
   ) {
     this.#assignment = assignment;
     this.#parts = parts;
     const watchFor = (waitMs: number) => this.#watchFor(waitMs);
-    this.fence = new Fence(lease, { ...tenure, watchFor });
+    this.fence = new Fence(lease, { ...ownership, watchFor });
   }
 
-  /** True if a call of this tenure can still arrive late. */
+  /** True if a call of this ownership can still arrive late. */
   get hasOwn(): boolean {
     return this.#own.length > 0;
   }
@@ -91,7 +91,7 @@ export class InDoubtWrites {
     return { from: this.#parts.positionOf(this.#assignment), waitMs };
   }
 
-  /** The records of a fresh doubt come again, as the first ones of this tenure. Another doubt can name its keys. */
+  /** The records of a fresh doubt come again, as the first ones of this ownership. Another doubt can name its keys. */
   watchFresh(record: AssignmentRecord | undefined): void {
     for (const doubt of record?.doubts ?? []) {
       const { leaseId, isFresh, suspects } = doubt;
@@ -123,7 +123,7 @@ export class InDoubtWrites {
     return true;
   }
 
-  /** The record after all calls of the tenure have ended. */
+  /** The record after all calls of the ownership have ended. */
   released(record: AssignmentRecord): AssignmentRecord {
     const { id } = this.fence.lease, lost = doubtIn(record, id);
     const wasNamed = this.#wasNamed;

@@ -1,5 +1,5 @@
 /**
- * Releases assignments that name this router although it no longer uses them. A claim can be committed after its tenure has
+ * Releases assignments that name this router although it no longer uses them. A claim can be committed after its ownership has
  * ended, or come back with a backup. A router that stops without a majority cannot release its assignments at all. It
  * notes its leases in a file, so that its orderly stop does not count as a crash.
  */
@@ -25,7 +25,7 @@ export class LeftAssignments {
       .then((text) => text ? text.split("\n") : [], () => []);
   }
 
-  /** `leaseId` is the present lease. `isUsed` is true for the key of an assignment that has a tenure. */
+  /** `leaseId` is the present lease. `isUsed` is true for the key of an assignment that has an ownership. */
   async release(
     leaseId: string,
     isUsed: (key: string) => boolean,

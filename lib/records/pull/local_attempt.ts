@@ -90,7 +90,7 @@ export class LocalAttempt implements Attempt, SourceListener {
         sourceId,
         batchRecords: 1,
         window,
-        fence: target.tenure?.fence,
+        fence: target.ownership?.fence,
         repair: local.repair,
       },
     });

@@ -39,7 +39,11 @@ export async function reread(
     .find(({ sourceId }) => sourceId === target.sourceId);
   if (source === undefined || signal.aborted) throw interrupted();
   const attempt = new LocalAttempt(
-    { ...target, url: source.url, tenure: { fence, ready: Promise.resolve() } },
+    {
+      ...target,
+      url: source.url,
+      ownership: { fence, ready: Promise.resolve() },
+    },
     {
       ...localPull(parts, source, target.partition),
       until: "now",

@@ -99,7 +99,7 @@ export class PullAttempt implements Attempt, SourceListener {
           sourceId,
           batchRecords: this.#batchRecords,
           inFlightMax: target.inFlightMax,
-          fence: target.tenure?.fence,
+          fence: target.ownership?.fence,
         },
       });
   }
@@ -277,7 +277,7 @@ export class PullAttempt implements Attempt, SourceListener {
   }
 
   async #sendAcks(request: Uint8Array): Promise<Uint8Array> {
-    const { fence } = this.#target.tenure ?? {};
+    const { fence } = this.#target.ownership ?? {};
     const stored = fence && new Promise<void>((go) => fence.whenStored(go));
     if (stored) await abortable(stored, this.#signals.closing);
     return await this.#ports.channels.call(

@@ -1,7 +1,7 @@
 /**
  * Pulls from the sources that pipelines name and that this node owns. It checks this again when pipelines, services
  * or live nodes have changed. Offsets are committed with the generation of the ownership, so a node that has lost a
- * source cannot change its offsets. A `Tenure` keeps the writes of two owners apart.
+ * source cannot change its offsets. An `Ownership` keeps the writes of two owners apart.
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
@@ -35,13 +35,13 @@ import {
 import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
 import type { Reread } from "./repairs.ts";
 import type { Assignment } from "./stored_assignment.ts";
-import type { TenureParts } from "./tenure.ts";
-import { Tenures } from "./tenures.ts";
+import type { OwnershipParts } from "./ownership.ts";
+import { Ownerships } from "./ownerships.ts";
 import { LocalChanges } from "./local_changes.ts";
 import { OwnerChanges } from "./owner_changes.ts";
 
 export type LateWrites = Pick<
-  TenureParts,
+  OwnershipParts,
   "mayRepair" | "positionOf" | "readsLatest" | "report"
 >;
 
@@ -55,8 +55,8 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly dataDir?: string;
   readonly intake:
     & PullPorts["intake"]
-    & TenureParts["intake"]
-    & Pick<TenureParts, "repairer">;
+    & OwnershipParts["intake"]
+    & Pick<OwnershipParts, "repairer">;
   readonly lateWrites: LateWrites;
   readonly clock: Clock;
   /** Limits of the node. */
@@ -93,7 +93,7 @@ export class PullSupervisor {
   #unfenced: ReadonlySet<string> = new Set();
   /** Largest number of records in flight per source on this node. */
   readonly #windowRecords: number;
-  readonly #tenures: Tenures;
+  readonly #ownerships: Ownerships;
   #lease: NodeLease | undefined;
   #cancelLook: (() => void) | undefined;
   #leaving = false;
@@ -103,7 +103,7 @@ export class PullSupervisor {
     this.#ports = { ...parts, progress: replicatedProgress(parts.replicated) };
     this.#windowRecords = resolveFlowOptions(parts.flow).creditWindowRecords;
     this.#ownerChanges = new OwnerChanges(parts.replicated);
-    this.#tenures = new Tenures({
+    this.#ownerships = new Ownerships({
       ...parts,
       ...parts.lateWrites,
       repairer: parts.intake.repairer,
@@ -122,7 +122,7 @@ export class PullSupervisor {
       changed: () => this.changed(),
     });
     this.#lease.start();
-    this.#tenures.start();
+    this.#ownerships.start();
   }
 
   /** Schedules a check of the sources to pull. `sourceId` names a source whose pipeline or pulls have changed. */
@@ -137,13 +137,13 @@ export class PullSupervisor {
 
   /** The replicas of a sink decide whether a late write can do harm. */
   servicesChanged(): void {
-    this.#tenures.wakeAll();
+    this.#ownerships.wakeAll();
     if (this.#pulls.size + this.#stopping.size > 0) this.changed();
   }
 
   /** Another router can add a doubt to the record of an assignment. */
   checkpointSaved(serviceId: string): void {
-    this.#tenures.wake(serviceId);
+    this.#ownerships.wake(serviceId);
   }
 
   /**
@@ -163,7 +163,7 @@ export class PullSupervisor {
   async commit(positions: readonly PartitionCommit[]): Promise<void> {
     const { replicated, nodeId } = this.#parts;
     // A service is pulled from its offset. So the doubt is stored first, or a crash would hide it.
-    if (!await this.#tenures.storeDoubts()) {
+    if (!await this.#ownerships.storeDoubts()) {
       throw new ConveyorError(
         Code.Unavailable,
         "Cannot store a late write yet",
@@ -208,7 +208,7 @@ export class PullSupervisor {
   async close(): Promise<void> {
     const left = this.leave();
     for (const pull of this.#stopping) void pull.close();
-    await Promise.all([left, this.#tenures.close()]);
+    await Promise.all([left, this.#ownerships.close()]);
     await this.#lease?.close();
   }
 
@@ -239,7 +239,7 @@ export class PullSupervisor {
   get leaseCounts(): { losses: number; takeovers: number } {
     return {
       losses: this.#lease?.losses ?? 0,
-      takeovers: this.#tenures.takeovers,
+      takeovers: this.#ownerships.takeovers,
     };
   }
 
@@ -252,9 +252,9 @@ export class PullSupervisor {
   #look(): void {
     const { replicated: { state }, localSources, mayPull } = this.#parts;
     this.#lease?.endIfUnlisted();
-    this.#tenures.look();
+    this.#ownerships.look();
     const lease = this.#lease?.current;
-    const kept = this.#tenures.assignmentsIn("keeping");
+    const kept = this.#ownerships.assignmentsIn("keeping");
     const keeps: Keeps = (sourceId, partition) =>
       kept.some((it) => it.sourceId === sourceId && it.partition === partition);
     if (this.#ownerChanges.hasChanged(lease)) this.#locals.markAll();
@@ -278,14 +278,14 @@ export class PullSupervisor {
       if (!this.#pulls.has(key)) this.#pulls.set(key, begin());
     }
     // After an edit, an assignment can need a claim before its next record.
-    this.#tenures.look();
+    this.#ownerships.look();
   }
 
   #keepOnly(id: string | typeof services, wanted: Wanted): void {
     for (const key of this.#keys.get(id) ?? []) {
       const pull = this.#pulls.get(key);
       if (pull === undefined) continue;
-      pull.target.tenure?.wake?.();
+      pull.target.ownership?.wake?.();
       if (!wanted.has(key) || pull.isEnding) this.#end(key, pull);
     }
     if (wanted.size > 0) this.#keys.set(id, [...wanted.keys()]);
@@ -322,7 +322,7 @@ export class PullSupervisor {
       [
         ...assignments.filter(isUnfenced),
         // The next owner has not started, and will start behind these offsets.
-        ...this.#tenures.assignmentsIn("keeping", "draining"),
+        ...this.#ownerships.assignmentsIn("keeping", "draining"),
       ].map(idOf),
     );
     return new Map(
@@ -410,19 +410,19 @@ export class PullSupervisor {
     const earlier = [...target.renumbers ? this.#stopping : []].filter((
       { target: other },
     ) => other.sourceId === sourceId && other.partition === partition);
-    const tenure = lease &&
-      this.#tenures.of({ sourceId, partition: partition ?? 0 }, lease);
+    const ownership = lease &&
+      this.#ownerships.of({ sourceId, partition: partition ?? 0 }, lease);
     const pull = new SourcePull(
       {
         ...target,
-        tenure,
+        ownership,
         consumerId: this.#consumerOf(partition),
         inFlightMax: Math.max(1, Math.floor(this.#windowRecords / assignments)),
       },
       this.#ports,
       earlier,
     );
-    tenure?.add(pull);
+    ownership?.add(pull);
     return pull;
   }
 

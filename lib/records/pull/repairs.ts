@@ -1,5 +1,5 @@
 /**
- * Acts on the doubts of an assignment when their waits are over. If this tenure has watched a doubt from its start, the
+ * Acts on the doubts of an assignment when their waits are over. If this ownership has watched a doubt from its start, the
  * stages write the kept records once more. Otherwise they get the records from the source again. If the source cannot
  * go back, or the stage is gone, the router reports that.
  */
@@ -53,7 +53,7 @@ export interface RepairsParts {
   ) => Promise<void>;
 }
 
-interface RepairingTenure {
+interface RepairingOwnership {
   readonly store: StoreChange;
   /** Runs `work` while no pull of the assignment reads. */
   withoutPulls<T>(work: () => Promise<T>): Promise<T>;
@@ -63,24 +63,24 @@ export class Repairs {
   readonly #assignment: Assignment;
   readonly #doubts: InDoubtWrites;
   readonly #parts: RepairsParts;
-  readonly #tenure: RepairingTenure;
+  readonly #ownership: RepairingOwnership;
   readonly #times: DoubtTimes = new DoubtTimes();
   readonly #closing = new AbortController();
   /** Infinity during a repair. */
   #nextMs = -Infinity;
-  /** The names of the writers when the tenure first saw a doubt about all of them. */
+  /** The names of the writers when the ownership first saw a doubt about all of them. */
   #writers: readonly string[] = [];
 
   constructor(
     assignment: Assignment,
     doubts: InDoubtWrites,
     parts: RepairsParts,
-    tenure: RepairingTenure,
+    ownership: RepairingOwnership,
   ) {
     this.#assignment = assignment;
     this.#doubts = doubts;
     this.#parts = parts;
-    this.#tenure = tenure;
+    this.#ownership = ownership;
   }
 
   /** Starts the repair that is due, unless one is running. */
@@ -119,7 +119,7 @@ export class Repairs {
     this.#closing.abort();
   }
 
-  /** Reports the doubts that the tenure leaves open, if their stages or their source are gone. No owner may follow. */
+  /** Reports the doubts that the ownership leaves open, if their stages or their source are gone. No owner may follow. */
   reportLeft(record: AssignmentRecord | undefined): void {
     const { repairer } = this.#parts, { watches } = this.#doubts.fence;
     const isReplaced = repairer.isReplaced(this.#assignment.sourceId);
@@ -147,7 +147,9 @@ export class Repairs {
     const watch = this.#doubts.fence.watches.values()
       .find(({ id, hasGivenUp }) => id === doubt.leaseId && !hasGivenUp);
     if (!watch && isOfLease(doubt) && doubt.from.cursor !== undefined) {
-      return await this.#tenure.store((record) => withReread(record, doubt)) &&
+      return await this.#ownership.store((record) =>
+        withReread(record, doubt)
+      ) &&
         await this.#settle(rereadOf(doubt));
     }
     const repair = { stages: doubt.stages };
@@ -155,7 +157,7 @@ export class Repairs {
       ? await this.#fromMemory(doubt, repair, watch)
       : await this.#fromSource(doubt, repair);
     return isDone &&
-      await this.#tenure.store((record) => repaired(record, doubt));
+      await this.#ownership.store((record) => repaired(record, doubt));
   }
 
   async #fromMemory(
@@ -222,7 +224,7 @@ export class Repairs {
       { ...this.#fields, stages: repair.stages!.join() },
     );
     try {
-      await this.#tenure.withoutPulls(() => {
+      await this.#ownership.withoutPulls(() => {
         this.#doubts.rereadFrom = place;
         return this.#parts.reread(this.#assignment, {
           from,

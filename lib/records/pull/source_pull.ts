@@ -57,7 +57,7 @@ export interface PullTarget {
   /** Defined if the records go to the flow of another process. */
   readonly openSession?: (listener: PullListener) => PullSession;
   /** Defined if another router can take the assignment over. The pull reads nothing until it is `ready`. */
-  readonly tenure?:
+  readonly ownership?:
     | { readonly fence: Fence; readonly ready: Promise<void>; wake?(): void }
     | undefined;
 }
@@ -193,8 +193,8 @@ export class SourcePull {
   async #begin(earlier: readonly Promise<void>[]): Promise<void> {
     for (const ended of earlier) await ended;
     const { signal } = this.#draining;
-    const { tenure } = this.target;
-    if (tenure) await abortable(tenure.ready, signal).catch(() => {});
+    const { ownership } = this.target;
+    if (ownership) await abortable(ownership.ready, signal).catch(() => {});
     await pause(pullBeginMs, signal, this.#ports.scheduler);
     // The pull of the first assignment reads the watermarks of all partitions.
     const asks = !this.target.partition && !this.target.local;

@@ -3,7 +3,7 @@ import { Fence } from "../../../../lib/records/flow/acks/fence.ts";
 import { Watch } from "../../../../lib/records/flow/acks/watch.ts";
 import { PullAttempt } from "../../../../lib/records/pull/pull_attempt.ts";
 import type { PullPorts } from "../../../../lib/records/pull/source_pull.ts";
-import type { Tenure } from "../../../../lib/records/pull/tenure.ts";
+import type { Ownership } from "../../../../lib/records/pull/ownership.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import {
   type AckRequest,
@@ -72,7 +72,7 @@ async function pull(
       url: "",
       consumerId: "router",
       inFlightMax: 100,
-      ...fenceOf && { tenure: { fence: fenceOf(acks) } as Tenure },
+      ...fenceOf && { ownership: { fence: fenceOf(acks) } as Ownership },
       renumbers: onRequest !== undefined,
       waitsAtLargeRecord: onRequest !== undefined,
     },

@@ -19,7 +19,10 @@ import {
 import { nodeNamed } from "../../../fixtures/state/machine.ts";
 import { register } from "../../../fixtures/state/services.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
-import { pullLookMs, tenuresLookMs } from "../../../../lib/records/limits.ts";
+import {
+  ownershipsLookMs,
+  pullLookMs,
+} from "../../../../lib/records/limits.ts";
 import { assignmentKey } from "../../../../lib/records/pull/stored_assignment.ts";
 
 /** Runs `work` with a supervisor that pulls the source `ticks`, and a count of its pulls. */
@@ -193,11 +196,11 @@ Deno.test("an idle assignment gets no look until its record, its pipeline or a s
     return looks;
   };
   await pulling(cluster, 1, async (supervisor) => {
-    await cluster.time.advance(tenuresLookMs);
+    await cluster.time.advance(ownershipsLookMs);
     const key = assignmentKey({ sourceId: "ticks", partition: 0 });
     assertEquals([
       await looksAfter(() => supervisor.checkpointSaved("other"), 10_000),
-      await looksAfter(() => supervisor.checkpointSaved(key), tenuresLookMs),
+      await looksAfter(() => supervisor.checkpointSaved(key), ownershipsLookMs),
       // The check of the pulls has one look before it, and one after it.
       await looksAfter(() => supervisor.servicesChanged(), pullLookMs),
       await looksAfter(() => supervisor.changed("ticks"), pullLookMs),
@@ -214,7 +217,7 @@ Deno.test("the pull of an idle assignment ends one look after its lease", async 
   const { nodes, checkpoints } = cluster.node(nodeId).replicated.state;
   await pulling(cluster, nodeId, async (supervisor, pulls) => {
     await cluster.passUntil(() => checkpoints.size > 0);
-    await cluster.time.advance(tenuresLookMs);
+    await cluster.time.advance(ownershipsLookMs);
     cluster.raft.isolate(nodeId);
     const { registrationId } = nodes.list()[0]!;
     while (supervisor.leaseLeftMs(registrationId) > 0) {

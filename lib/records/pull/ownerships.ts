@@ -1,8 +1,8 @@
 /**
- * The tenures of the assignments that this router pulls, or has not released yet. A tenure without records and doubts
+ * The ownerships of the assignments that this router pulls, or has not released yet. An ownership without records and doubts
  * is at rest, and gets no look until something wakes it:
  *
- *   a call begins with its records, or a pull ends      the tenure itself
+ *   a call begins with its records, or a pull ends      the ownership itself
  *   its pipeline is edited, or its record is stored     `wake`
  *   the lease ends, or a router comes or goes           `look` finds that out, and wakes all
  */
@@ -11,13 +11,13 @@ import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import { nodeLeaveMs } from "../../metadata/limits.ts";
 import {
   leftAssignmentsLookMs,
-  tenuresLookMs,
+  ownershipsLookMs,
   watchedBytesMax,
 } from "../limits.ts";
 import { LeftAssignments } from "./left_assignments.ts";
 import { type Assignment, assignmentKey } from "./stored_assignment.ts";
-import { Tenure, type TenureParts } from "./tenure.ts";
-import type { Phase } from "./tenure_step.ts";
+import { Ownership, type OwnershipParts } from "./ownership.ts";
+import type { Phase } from "./ownership_step.ts";
 import { OwnerChanges } from "./owner_changes.ts";
 
 const takesPulls: ReadonlySet<Phase> = new Set([
@@ -26,21 +26,23 @@ const takesPulls: ReadonlySet<Phase> = new Set([
   "keeping",
 ]);
 
-export interface TenuresParts
-  extends
-    Omit<TenureParts, "stopping" | "stopped" | "room" | "tookOver" | "wake"> {
+export interface OwnershipsParts extends
+  Omit<
+    OwnershipParts,
+    "stopping" | "stopped" | "room" | "tookOver" | "wake"
+  > {
   readonly lease: () => Lease | undefined;
   readonly dataDir?: string;
 }
 
-export class Tenures {
+export class Ownerships {
   /** Assignments that this router has taken from one that had lost its lease. */
   takeovers = 0;
-  readonly #parts: TenuresParts & TenureParts;
+  readonly #parts: OwnershipsParts & OwnershipParts;
   /** By the key of their assignment. */
-  readonly #latest: Map<string, Tenure> = new Map();
-  readonly #unreleased: Set<Tenure> = new Set();
-  readonly #awake: Set<Tenure> = new Set();
+  readonly #latest: Map<string, Ownership> = new Map();
+  readonly #unreleased: Set<Ownership> = new Set();
+  readonly #awake: Set<Ownership> = new Set();
   readonly #ownerChanges: OwnerChanges;
   readonly #left: LeftAssignments;
   #leftLook:
@@ -50,12 +52,12 @@ export class Tenures {
   readonly #stopped = new AbortController();
   #cancelLook: (() => void) | undefined;
 
-  constructor(parts: TenuresParts) {
+  constructor(parts: OwnershipsParts) {
     this.#parts = {
       ...parts,
       room: { bytes: watchedBytesMax },
       tookOver: () => this.takeovers++,
-      wake: (tenure) => void this.#awake.add(tenure),
+      wake: (ownership) => void this.#awake.add(ownership),
       stopping: this.#stopping.signal,
       stopped: this.#stopped.signal,
     };
@@ -63,46 +65,46 @@ export class Tenures {
     this.#left = new LeftAssignments(parts.replicated, parts.dataDir);
   }
 
-  /** Looks at the tenures from now on. */
+  /** Looks at the ownerships from now on. */
   start(): void {
     const timers = onBeat(this.#parts.scheduler);
-    this.#cancelLook = timers.after(tenuresLookMs, () => {
+    this.#cancelLook = timers.after(ownershipsLookMs, () => {
       this.look();
       this.#releaseLeft();
       this.start();
     });
   }
 
-  /** The running tenure of an assignment, or a new one. The caller must add a pull to it at once. */
-  of(assignment: Assignment, lease: Lease): Tenure {
+  /** The running ownership of an assignment, or a new one. The caller must add a pull to it at once. */
+  of(assignment: Assignment, lease: Lease): Ownership {
     const key = assignmentKey(assignment), earlier = this.#latest.get(key);
     if (earlier && takesPulls.has(earlier.phase)) return earlier;
-    const tenure = new Tenure(assignment, lease, this.#parts, earlier);
-    this.#latest.set(key, tenure);
-    this.#unreleased.add(tenure);
-    this.#awake.add(tenure);
-    void tenure.ended.then((isReleased) => {
-      if (isReleased) this.#unreleased.delete(tenure);
-      if (this.#latest.get(key) === tenure) this.#latest.delete(key);
+    const ownership = new Ownership(assignment, lease, this.#parts, earlier);
+    this.#latest.set(key, ownership);
+    this.#unreleased.add(ownership);
+    this.#awake.add(ownership);
+    void ownership.ended.then((isReleased) => {
+      if (isReleased) this.#unreleased.delete(ownership);
+      if (this.#latest.get(key) === ownership) this.#latest.delete(key);
     });
-    return tenure;
+    return ownership;
   }
 
   look(): void {
     if (this.#ownerChanges.hasChanged(this.#parts.lease())) this.wakeAll();
-    for (const tenure of this.#awake) {
-      if (tenure.look()) this.#awake.delete(tenure);
+    for (const ownership of this.#awake) {
+      if (ownership.look()) this.#awake.delete(ownership);
     }
   }
 
-  /** Does nothing unless `key` is that of an assignment with a tenure. */
+  /** Does nothing unless `key` is that of an assignment with an ownership. */
   wake(key: string): void {
-    const tenure = this.#latest.get(key);
-    if (tenure) this.#awake.add(tenure);
+    const ownership = this.#latest.get(key);
+    if (ownership) this.#awake.add(ownership);
   }
 
   wakeAll(): void {
-    for (const tenure of this.#unreleased) this.#awake.add(tenure);
+    for (const ownership of this.#unreleased) this.#awake.add(ownership);
   }
 
   /** Stores the doubts under which records have settled. False if that has failed. */
@@ -113,7 +115,7 @@ export class Tenures {
     return stored.every(Boolean);
   }
 
-  /** The assignments whose tenures are in one of these phases. */
+  /** The assignments whose ownerships are in one of these phases. */
   assignmentsIn(...phases: readonly ("keeping" | "draining")[]): Assignment[] {
     return [...this.#awake].filter(({ phase }) =>
       phases.some((it) => it === phase)
@@ -137,8 +139,8 @@ export class Tenures {
       ({ fence }) => fence.lease.id,
     );
     this.#left.noteEnded(
-      [...byLease].flatMap(([id, tenures]) =>
-        tenures.some(({ doubts }) => doubts.hasOwn) ? [] : [id]
+      [...byLease].flatMap(([id, ownerships]) =>
+        ownerships.some(({ doubts }) => doubts.hasOwn) ? [] : [id]
       ),
     );
   }

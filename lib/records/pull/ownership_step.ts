@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** The states of a tenure, and what it does next. */
+/** The states of an ownership, and what it does next. */
 import { handoverMs, keepAssignmentMs, pullBeginMs } from "../limits.ts";
 
 export type Phase =
@@ -16,12 +16,12 @@ export type Phase =
   | "releasing"
   | "ended";
 
-export interface TenureState {
+export interface OwnershipState {
   readonly phase: Phase;
   readonly sinceMs: number;
 }
 
-export interface TenureFacts {
+export interface OwnershipFacts {
   readonly nowMs: number;
   /** By the stored record. With `never`, no router has ever claimed the assignment. With `nobody`, it is free or its lease is lost. */
   readonly holder: "never" | "nobody" | "other" | "me";
@@ -30,7 +30,7 @@ export interface TenureFacts {
   /** False if this router is the holder, or if nobody needs to know: it is alone, and no late write can do harm. */
   readonly needsClaim: boolean;
   readonly isOwner: boolean;
-  /** True until the earlier tenure of the assignment on this router has ended. */
+  /** True until the earlier ownership of the assignment on this router has ended. */
   readonly hasEarlier: boolean;
   readonly hasPulls: boolean;
   /** False if all pulls are ending. Their pipeline can be gone, so a repair would find no stage. */
@@ -48,10 +48,10 @@ export interface TenureFacts {
   readonly isReleased: boolean;
 }
 
-/** What a tenure does in one step. The cluster gets one write at a time. */
+/** What an ownership does in one step. The cluster gets one write at a time. */
 export type Work = "claim" | "store doubts" | "repair" | "release";
 
-export function nextPhase(state: TenureState, facts: TenureFacts): Phase {
+export function nextPhase(state: OwnershipState, facts: OwnershipFacts): Phase {
   const { phase, sinceMs } = state, forMs = facts.nowMs - sinceMs;
   const { hasRecords, isOwner, isStopping } = facts;
   const isOver = !facts.hasPulls && !hasRecords || facts.isFenceClosed ||
@@ -73,7 +73,7 @@ export function nextPhase(state: TenureState, facts: TenureFacts): Phase {
     case "withdrawing":
       return facts.hasOpenCalls && !isStopping ? phase : "releasing";
     case "releasing":
-      // A record can wait behind those of other partitions. Only the next tenure here must wait for it.
+      // A record can wait behind those of other partitions. Only the next ownership here must wait for it.
       return facts.isReleased && (!hasRecords || isStopping) &&
           !facts.hasEarlier
         ? "ended"
@@ -84,8 +84,8 @@ export function nextPhase(state: TenureState, facts: TenureFacts): Phase {
 }
 
 export function workOf(
-  { phase, sinceMs }: TenureState,
-  facts: TenureFacts,
+  { phase, sinceMs }: OwnershipState,
+  facts: OwnershipFacts,
 ): Work | undefined {
   const mayClaim = facts.needsClaim && facts.holder !== "other";
   switch (phase) {

@@ -1,6 +1,6 @@
 /**
  * The time in which this router holds one assignment of a source, under one lease. It claims the assignment when the earlier
- * holder has released it or has lost its lease. It releases the assignment when its calls have ended. `tenure_step.ts`
+ * holder has released it or has lost its lease. It releases the assignment when its calls have ended. `ownership_step.ts`
  * decides, and this file carries that out.
  */
 import { messageOf } from "../../base/errors.ts";
@@ -10,7 +10,7 @@ import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { Fence } from "../flow/acks/fence.ts";
 import type { Flow } from "../flow/front/flow.ts";
-import { tenureLookMs, tenureWriteMs } from "../limits.ts";
+import { ownershipLookMs, ownershipWriteMs } from "../limits.ts";
 import { InDoubtWrites, type InDoubtWritesParts } from "./in_doubt_writes.ts";
 import { Repairs, type RepairsParts } from "./repairs.ts";
 import { type AssignmentRecord, claimed } from "./assignment_record.ts";
@@ -22,24 +22,24 @@ import {
 } from "./stored_assignment.ts";
 import {
   nextPhase,
+  type OwnershipFacts,
+  type OwnershipState,
   type Phase,
-  type TenureFacts,
-  type TenureState,
   workOf,
-} from "./tenure_step.ts";
+} from "./ownership_step.ts";
 
-export interface TenureParts extends InDoubtWritesParts, RepairsParts {
+export interface OwnershipParts extends InDoubtWritesParts, RepairsParts {
   readonly replicated: ReplicatedState;
   readonly scheduler: Scheduler;
   readonly intake: Pick<Flow, "withdraw">;
   readonly owns: (assignment: Assignment) => boolean;
   /** Called when the pulls of an assignment must start again. */
   readonly changed: (sourceId: string) => void;
-  /** Called when a tenure may no longer be at rest. */
-  readonly wake: (tenure: Tenure) => void;
+  /** Called when an ownership may no longer be at rest. */
+  readonly wake: (ownership: Ownership) => void;
   /** Called when an assignment is taken from a router that has lost its lease. */
   readonly tookOver: () => void;
-  /** Aborts when the router stops, so that no tenure waits for records or calls. */
+  /** Aborts when the router stops, so that no ownership waits for records or calls. */
   readonly stopping: AbortSignal;
   /** Aborts when the router no longer waits for the cluster. */
   readonly stopped: AbortSignal;
@@ -47,34 +47,34 @@ export interface TenureParts extends InDoubtWritesParts, RepairsParts {
 
 type Pull = Pick<SourcePull, "ended" | "isEnding" | "drain" | "close">;
 
-export class Tenure {
+export class Ownership {
   readonly assignment: Assignment;
   readonly doubts: InDoubtWrites;
   /** Resolves when a pull may read. */
   ready: Promise<void>;
   /** Resolves when no record is left, with false if the router has stopped before it could release the assignment. */
   readonly ended: Promise<boolean>;
-  readonly #parts: TenureParts;
+  readonly #parts: OwnershipParts;
   readonly #stored: StoredAssignment;
   readonly #repairs: Repairs;
   readonly #pulls: Set<Pull> = new Set();
   readonly #ready = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<boolean>();
-  #state: TenureState;
-  #earlier: Tenure | undefined;
+  #state: OwnershipState;
+  #earlier: Ownership | undefined;
   #isWriting = false;
   #isRereading = false;
   #hasRead = false;
-  /** A tenure that has neither claimed nor read must not speak for its lease. */
+  /** An ownership that has neither claimed nor read must not speak for its lease. */
   #isReleased = true;
   #cancelLook: (() => void) | undefined;
 
-  /** `earlier` is the last tenure of the assignment on this router. */
+  /** `earlier` is the last ownership of the assignment on this router. */
   constructor(
     assignment: Assignment,
     lease: Lease,
-    parts: TenureParts,
-    earlier?: Tenure,
+    parts: OwnershipParts,
+    earlier?: Ownership,
   ) {
     this.assignment = assignment;
     this.#parts = parts;
@@ -105,7 +105,7 @@ export class Tenure {
     return this.#state.phase;
   }
 
-  /** Asks for periodic looks, until the tenure is at rest again. */
+  /** Asks for periodic looks, until the ownership is at rest again. */
   wake(): void {
     this.#parts.wake(this);
   }
@@ -118,7 +118,7 @@ export class Tenure {
     });
   }
 
-  /** Takes the steps that are due. Returns true if the tenure is at rest: time alone makes no further step due. */
+  /** Takes the steps that are due. Returns true if the ownership is at rest: time alone makes no further step due. */
   look(): boolean {
     let facts = this.#facts();
     for (
@@ -139,7 +139,7 @@ export class Tenure {
     if (work === "release") void this.#write(this.#release());
     if (work === "repair") this.#repairs.look(this.#stored.record);
     if (!["reading", "keeping", "ended"].includes(this.phase)) {
-      this.#lookIn(tenureLookMs);
+      this.#lookIn(ownershipLookMs);
     }
     return this.phase === "ended" ||
       this.phase === "reading" && work === "repair" && !facts.hasRecords &&
@@ -157,7 +157,7 @@ export class Tenure {
       doubts.some(({ waitMs }) => waitMs !== undefined);
   }
 
-  #facts(): TenureFacts {
+  #facts(): OwnershipFacts {
     const { replicated, clock, owns, stopping, stopped } = this.#parts;
     const { fence, doubts } = this, { record } = this.#stored;
     if (this.#earlier?.phase === "ended") this.#earlier = undefined;
@@ -182,7 +182,7 @@ export class Tenure {
     };
   }
 
-  #holderOf({ holder }: AssignmentRecord): TenureFacts["holder"] {
+  #holderOf({ holder }: AssignmentRecord): OwnershipFacts["holder"] {
     if (holder === this.fence.lease.id) return "me";
     const isLive = this.#parts.replicated.state.nodes.list()
       .some((node) => node.registrationId === holder && !node.expired);
@@ -261,7 +261,7 @@ export class Tenure {
     change: (record: AssignmentRecord) => AssignmentRecord,
   ): Promise<boolean> {
     const { scheduler, stopped } = this.#parts, late = new AbortController();
-    const timeoutMs = this.#parts.replicated.timeoutMs(tenureWriteMs);
+    const timeoutMs = this.#parts.replicated.timeoutMs(ownershipWriteMs);
     const cancel = scheduler.after(timeoutMs, () => late.abort());
     try {
       const signal = AbortSignal.any([late.signal, stopped]);

@@ -6,12 +6,12 @@ import {
 } from "../../../../lib/records/limits.ts";
 import {
   nextPhase,
+  type OwnershipFacts,
   type Phase,
-  type TenureFacts,
   workOf,
-} from "../../../../lib/records/pull/tenure_step.ts";
+} from "../../../../lib/records/pull/ownership_step.ts";
 
-const steady: TenureFacts = {
+const steady: OwnershipFacts = {
   nowMs: 0,
   holder: "me",
   isAlone: false,
@@ -31,7 +31,7 @@ const steady: TenureFacts = {
 const alone = { isAlone: true, holder: "never" } as const;
 const disowned = { isOwner: false, hasMemory: true };
 
-const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
+const steps: readonly [string, Phase, Partial<OwnershipFacts>, string][] = [
   [
     "a lone router without a writer needs no claim",
     "waiting",
@@ -84,7 +84,7 @@ const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
     { hasUnstoredDoubt: true },
     "draining store doubts",
   ],
-  ["a stopped source ends its tenure", "reading", {
+  ["a stopped source ends its ownership", "reading", {
     hasPulls: false,
     hasRecords: false,
   }, "withdrawing"],
@@ -100,7 +100,7 @@ const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
     {},
     "releasing release",
   ],
-  ["the next tenure does", "releasing", { isReleased: true }, "releasing"],
+  ["the next ownership does", "releasing", { isReleased: true }, "releasing"],
   [
     "a stop does not",
     "releasing",
@@ -108,14 +108,14 @@ const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
     "ended",
   ],
   [
-    "an unused tenure does not release the assignment of the earlier one",
+    "an unused ownership does not release the assignment of the earlier one",
     "releasing",
     { hasEarlier: true },
     "releasing",
   ],
 ];
 
-Deno.test("a tenure takes the step that its phase and the facts ask for", () => {
+Deno.test("an ownership takes the step that its phase and the facts ask for", () => {
   for (const [name, phase, changes, expected] of steps) {
     const needsClaim = "holder" in changes && !changes.isAlone;
     const facts = { ...steady, needsClaim, ...changes };
