@@ -9,7 +9,7 @@ export const reasonCharsMax = 400;
 /** Time to reach another router, and for it to look into a folder. Then it counts as not answering. */
 export const askMs = 3_000;
 /** Time for which the connection of a finished call waits for the next call to the same router. */
-export const spareConnectionMs = 2_000;
+export const idleConnectionMs = 2_000;
 /** Time for another router to check a pipeline. Then `apply` warns that the router was not checked. */
 export const checkMs = 15_000;
 

@@ -19,13 +19,13 @@ import {
 import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { askMs } from "./limits.ts";
-import { SpareConnections } from "./spare_connections.ts";
+import { IdleConnections } from "./idle_connections.ts";
 
 export interface Asking {
   /** Undefined for no timeout. */
   readonly timeoutMs: number | undefined;
   readonly signal?: AbortSignal;
-  /** For a steady flow of calls. @default a spare connection, or a new one */
+  /** For a steady flow of calls. @default an idle connection, or a new one */
   readonly channels?: ChannelPool;
   /** True to call a router even if its lease has just expired. */
   readonly includeExpired?: boolean;
@@ -35,7 +35,10 @@ export class Peers {
   readonly #place: RouterPlace;
   readonly #dial: ConnectOptions;
   readonly #closing = new AbortController();
-  readonly #spares = new SpareConnections(() => this.newChannels(), askMs);
+  readonly #idleConnections = new IdleConnections(
+    () => this.newChannels(),
+    askMs,
+  );
 
   constructor(place: RouterPlace, dial: ConnectOptions) {
     this.#place = place;
@@ -78,7 +81,7 @@ export class Peers {
     { timeoutMs, signal = this.#closing.signal, channels, includeExpired }:
       Asking,
   ): Promise<Response> {
-    const answer = await (channels ?? this.#spares).call(
+    const answer = await (channels ?? this.#idleConnections).call(
       routerCallee(this.#place, this.#urlOf(nodeId, includeExpired)),
       rawMethod(method),
       method.request.encode(request),
@@ -110,7 +113,7 @@ export class Peers {
   /** Ends the calls that have no signal of their own. Idempotent. */
   close(): Promise<void> {
     this.#closing.abort();
-    return this.#spares.close();
+    return this.#idleConnections.close();
   }
 
   #urlOf(nodeId: number, includeExpired = false): string {

@@ -2,9 +2,9 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { Code, UnansweredError } from "../../../../lib/base/errors.ts";
 import {
   askMs,
-  spareConnectionMs,
+  idleConnectionMs,
 } from "../../../../lib/hosting/placement/limits.ts";
-import { SpareConnections } from "../../../../lib/hosting/placement/spare_connections.ts";
+import { IdleConnections } from "../../../../lib/hosting/placement/idle_connections.ts";
 import { ChannelPool } from "../../../../lib/net/channel_pool.ts";
 import { Health } from "../../../../lib/net/rpc/health.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
@@ -26,18 +26,27 @@ async function start(checkMs = askMs) {
   const address = await server.listen("127.0.0.1:0");
   const proxy = new TcpProxy(Number(address.split(":")[1]));
   const time = new ManualTime();
-  const spares = new SpareConnections(() => new ChannelPool(), checkMs, time);
+  const idleConnections = new IdleConnections(
+    () => new ChannelPool(),
+    checkMs,
+    time,
+  );
   const limits = { signal: new AbortController().signal, timeoutMs: undefined };
   const { request } = placementService.methods.seeMark;
   return {
     marks,
     proxy,
     time,
-    spares,
+    idleConnections,
     call: (mark: string) =>
-      spares.call(proxy.url, seeMark, request.encode({ mark }), limits),
+      idleConnections.call(
+        proxy.url,
+        seeMark,
+        request.encode({ mark }),
+        limits,
+      ),
     async [Symbol.asyncDispose]() {
-      await spares.close();
+      await idleConnections.close();
       await proxy[Symbol.asyncDispose]();
       await server.close(0);
     },
@@ -48,11 +57,11 @@ Deno.test("calls in a row share a connection, which closes after a pause", async
   await using peer = await start();
   for (const mark of "abc") await peer.call(mark);
   assertEquals([peer.marks, peer.proxy.accepted], [["a", "b", "c"], 1]);
-  await peer.time.advance(spareConnectionMs);
+  await peer.time.advance(idleConnectionMs);
   await until(() => peer.proxy.open === 0);
 });
 
-Deno.test("a call arrives once although the spare connection was cut", async () => {
+Deno.test("a call arrives once although the idle connection was cut", async () => {
   await using peer = await start();
   await peer.call("a");
   peer.proxy.cut();
@@ -74,7 +83,7 @@ Deno.test("a call without a timeout fails as unsent if the router has frozen sin
 Deno.test("close() lets a call finish, and leaves no connection and no timer", async () => {
   await using peer = await start();
   await Promise.all([peer.call("a"), peer.call("a")]);
-  await Promise.all([peer.call("b"), peer.spares.close()]);
+  await Promise.all([peer.call("b"), peer.idleConnections.close()]);
   assertEquals([peer.marks, peer.time.waiting], [["a", "a", "b"], 0]);
   await until(() => peer.proxy.open === 0);
 });

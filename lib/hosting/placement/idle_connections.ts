@@ -2,7 +2,7 @@
  * Keeps the connection of a finished call for the next call to the same router.
  *
  * A dial shows within seconds that a router has frozen, and that it has not got the request. A health check
- * shows the same for a spare connection, and costs much less. Each connection has one call at a time, so
+ * shows the same for an idle connection, and costs much less. Each connection has one call at a time, so
  * closing it after a failure ends no other call.
  */
 import { rawMethod } from "../../../proto/service.ts";
@@ -10,22 +10,22 @@ import { healthService } from "../../../proto/services.ts";
 import { Code, hasCode, UnansweredError } from "../../base/errors.ts";
 import { systemScheduler, type Timers } from "../../base/scheduler.ts";
 import { type ChannelPool, urlOf } from "../../net/channel_pool.ts";
-import { spareConnectionMs } from "./limits.ts";
+import { idleConnectionMs } from "./limits.ts";
 
 const check = rawMethod(healthService.methods.check);
 
-interface Spare {
+interface IdleConnection {
   readonly url: string;
   readonly channels: ChannelPool;
   readonly cancelExpiry: () => void;
 }
 
-export class SpareConnections {
+export class IdleConnections {
   readonly #newChannels: () => ChannelPool;
   readonly #checkMs: number;
   readonly #timers: Timers;
   /** The newest is last. */
-  readonly #spares: Spare[] = [];
+  readonly #idleConnections: IdleConnection[] = [];
   #isClosed = false;
 
   constructor(
@@ -56,17 +56,19 @@ export class SpareConnections {
   /** Calls in flight go on, and then close their connections. Idempotent. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all([...this.#spares].map((it) => this.#take(it).close()));
+    await Promise.all(
+      [...this.#idleConnections].map((it) => this.#take(it).close()),
+    );
   }
 
-  /** A spare connection on which the router has just answered. */
+  /** An idle connection on which the router has just answered. */
   async #checked(
     url: string,
     signal: AbortSignal,
   ): Promise<ChannelPool | undefined> {
-    const spare = this.#spares.findLast((each) => each.url === url);
-    if (!spare) return undefined;
-    const channels = this.#take(spare);
+    const idle = this.#idleConnections.findLast((each) => each.url === url);
+    if (!idle) return undefined;
+    const channels = this.#take(idle);
     const timeoutMs = this.#checkMs;
     try {
       await channels.call(url, check, new Uint8Array(), { signal, timeoutMs });
@@ -83,16 +85,16 @@ export class SpareConnections {
 
   #keep(url: string, channels: ChannelPool): void {
     const cancelExpiry = this.#timers.after(
-      spareConnectionMs,
-      () => void this.#take(spare).close(),
+      idleConnectionMs,
+      () => void this.#take(idle).close(),
     );
-    const spare = { url, channels, cancelExpiry };
-    this.#spares.push(spare);
+    const idle = { url, channels, cancelExpiry };
+    this.#idleConnections.push(idle);
   }
 
-  #take(spare: Spare): ChannelPool {
-    this.#spares.splice(this.#spares.indexOf(spare), 1);
-    spare.cancelExpiry();
-    return spare.channels;
+  #take(idle: IdleConnection): ChannelPool {
+    this.#idleConnections.splice(this.#idleConnections.indexOf(idle), 1);
+    idle.cancelExpiry();
+    return idle.channels;
   }
 }
