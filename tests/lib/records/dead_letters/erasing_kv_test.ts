@@ -96,6 +96,8 @@ Deno.test("a long erasure delays the next one within the minute, but none after 
       assertEquals([time.waiting, isErased()], [waiting, false]);
       await time.advance(1);
       await until(isErased);
+      // The file is replaced before the erasure ends. The next sleep must not count as the time of this one.
+      await letters.erase();
     }
 
     await eraseSlowly(5_000);
