@@ -8,6 +8,7 @@ import {
   type StatementSync,
 } from "node:sqlite";
 import { crc32 } from "node:zlib";
+import { openSqliteFile } from "../../base/sqlite_file.ts";
 import { type Head, sealHead, unsealHead } from "./head.ts";
 import { diskLogBytes, diskPageBytes } from "./limits.ts";
 
@@ -102,7 +103,10 @@ export class Tables {
   constructor(path: string, isDamaged = false) {
     if (!isDamaged) requireWriteVersion(path);
     const options = { readOnly: isDamaged, defensive: !isDamaged };
-    this.#database = new DatabaseSync(path, options);
+    this.#database = openSqliteFile(
+      path,
+      (at) => new DatabaseSync(at, options),
+    );
     try {
       const isNew = Deno.statSync(path).size === 0;
       for (const pragma of pragmasFor(isNew, isDamaged)) this.#pragma(pragma);

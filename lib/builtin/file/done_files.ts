@@ -13,10 +13,10 @@ import { messageOf, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import type { ReadStart, StageContext } from "../../connector/contract.ts";
+import { realPath } from "../../base/real_path.ts";
 import {
   grantedPath,
   isInside,
-  realPath,
   routerFileTest,
 } from "../../connector/files/granted_path.ts";
 import type { FileSourceOptions } from "./definition.ts";

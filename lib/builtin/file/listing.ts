@@ -6,9 +6,9 @@ import { nextTurn } from "../../base/pause.ts";
 import { thisSystem } from "../../base/platform.ts";
 import { canExist } from "../../base/systems.ts";
 import type { StageContext } from "../../connector/contract.ts";
+import { realPath } from "../../base/real_path.ts";
 import {
   grantedPath,
-  realPath,
   routerFileTest,
 } from "../../connector/files/granted_path.ts";
 import { Leftovers } from "../../connector/files/lake.ts";

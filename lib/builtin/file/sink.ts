@@ -27,11 +27,8 @@ import type {
   Writer,
 } from "../../connector/contract.ts";
 import { fileCompression } from "../../connector/files/format_options.ts";
-import {
-  grantedPath,
-  realPath,
-  WrongPath,
-} from "../../connector/files/granted_path.ts";
+import { realPath } from "../../base/real_path.ts";
+import { grantedPath, WrongPath } from "../../connector/files/granted_path.ts";
 import {
   binaryFiles,
   type SinkFiles,

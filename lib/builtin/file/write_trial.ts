@@ -1,11 +1,8 @@
 /** Tries at `apply` whether the sink may write. It leaves nothing, and shows no file to a reader. */
 import { dirname, join, resolve } from "node:path";
 import type { StageContext } from "../../connector/contract.ts";
-import {
-  grantedPath,
-  isInside,
-  realPath,
-} from "../../connector/files/granted_path.ts";
+import { realPath } from "../../base/real_path.ts";
+import { grantedPath, isInside } from "../../connector/files/granted_path.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
 import { diskError, ifFound } from "./disk.ts";
 

@@ -1,15 +1,7 @@
 /** Decides whether a path stays inside the folders of `--connector-dirs`, and off the router's own files, with all its links followed. */
-import {
-  basename,
-  dirname,
-  isAbsolute,
-  join,
-  relative,
-  resolve,
-  sep,
-} from "node:path";
+import { isAbsolute, relative, sep } from "node:path";
+import { realPath } from "../../base/real_path.ts";
 import type { StageContext } from "../contract.ts";
-import { linksInPathMax } from "./limits.ts";
 import { routerFilesWith } from "./router_files.ts";
 
 /** A path leads to something that a connector must not open. */
@@ -50,32 +42,4 @@ export function grantedPath(
     `a link leads to ${whole}, which connectors may not use; ` +
       "remove the link, or add the folder to --connector-dirs",
   );
-}
-
-/** Also follows a link whose target does not exist, because a sink would create the target. */
-export function realPath(
-  path: string,
-  links = { left: linksInPathMax },
-): string {
-  try {
-    return Deno.realPathSync(path);
-  } catch {
-    const parent = dirname(path);
-    if (parent === path) return resolve(path);
-    const folder = realPath(parent, links);
-    const found = join(folder, basename(path));
-    const target = links.left > 0 ? targetOf(found) : undefined;
-    if (target === undefined) return found;
-    links.left--;
-    // `join` would drop a ".." before the link in front of it is followed.
-    return realPath(isAbsolute(target) ? target : folder + sep + target, links);
-  }
-}
-
-function targetOf(path: string): string | undefined {
-  try {
-    return Deno.readLinkSync(path);
-  } catch {
-    return undefined;
-  }
 }

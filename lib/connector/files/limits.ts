@@ -41,8 +41,6 @@ export const upkeepPauseMs = 1_000;
 export const upkeepPauseFactor = 9;
 /** Bytes of the name of a partition's folder, as disks allow it. A record with a longer one is refused. */
 export const partitionNameBytesMax = 255;
-/** Links that are followed in one path. With more, the system refuses the path too. */
-export const linksInPathMax = 64;
 /** Spans of time in which a cursor has older files or objects. With more, two small ones are joined. */
 export const readSpansMax = 256;
 /** Files or objects of a new span. A later time starts the next span. */

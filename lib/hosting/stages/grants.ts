@@ -23,9 +23,9 @@ import {
   processPermits,
 } from "../../base/permissions.ts";
 import { shellWord } from "../../base/option_words.ts";
+import { realPath } from "../../base/real_path.ts";
 import {
   isInside,
-  realPath,
   routerFileReason,
   routerFileTest,
 } from "../../connector/files/granted_path.ts";

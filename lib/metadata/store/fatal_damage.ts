@@ -5,22 +5,34 @@
  */
 import { DatabaseSync } from "node:sqlite";
 import { messageOf } from "../../base/errors.ts";
+import { openSqliteFile } from "../../base/sqlite_file.ts";
 
 /** The words of SQLite for bad contents. A full or failing disk has others. */
 export const damageReasons = /not a database|malformed|unsupported file format/;
 
 const smallTables = ["queue", "queue_running", "data_version"];
 
-/** True if the file at `path` has such damage. False if it cannot be read: Deno KV reports why. */
+/** A kill during the creation of a file leaves it without tables, or with a journal that only a writer can roll back. */
+const unfinishedReasons = /no such table|attempt to write a readonly database/;
+
+/** True if the file at `path` has such damage. A missing file has none. Throws if the file cannot be checked. */
 export function hasFatalDamage(path: string): boolean {
   try {
-    using database = new DatabaseSync(path, { readOnly: true });
+    Deno.statSync(path);
+    using database = openSqliteFile(
+      path,
+      (at) => new DatabaseSync(at, { readOnly: true }),
+    );
     database.prepare("SELECT k FROM kv WHERE expiration_ms >= 0 LIMIT 1").get();
     return smallTables.some((table) =>
       database.prepare(`PRAGMA quick_check(${table})`).get()
         ?.["quick_check"] !== "ok"
     );
   } catch (error) {
-    return damageReasons.test(messageOf(error));
+    if (error instanceof Deno.errors.NotFound) return false;
+    const reason = messageOf(error);
+    if (damageReasons.test(reason)) return true;
+    if (unfinishedReasons.test(reason)) return false;
+    throw error;
   }
 }

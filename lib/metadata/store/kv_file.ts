@@ -4,6 +4,7 @@
  * the data is really in a file.
  */
 import { ConveyorError, messageOf } from "../../base/errors.ts";
+import { openSqliteFile } from "../../base/sqlite_file.ts";
 import { kvPageValuesAtOnce } from "../limits.ts";
 import { isCut } from "./cut_file.ts";
 import { damageReasons, hasFatalDamage } from "./fatal_damage.ts";
@@ -87,7 +88,12 @@ export async function openKvFile(where: KvFile): Promise<MarkedKv> {
         return draft.moveTo(path);
       },
       reopen: async () => {
-        if (!isOpen) kv = await usable(where.place, () => Deno.openKv(path));
+        if (!isOpen) {
+          kv = await usable(
+            where.place,
+            () => openSqliteFile(path, Deno.openKv),
+          );
+        }
         isOpen = true;
       },
       close: () => {
@@ -173,41 +179,25 @@ function environment(name: string): string | undefined {
   }
 }
 
-/**
- * Deno 2.9.8 opens no database behind a link. The real path needs its own permission, so it is only
- * the second choice.
- */
-async function openThroughLinks(
-  directory: string,
-  file: string,
-): Promise<OpenedKv> {
-  const openAt = async (path: string) => ({
-    kv: await Deno.openKv(path),
-    path,
-  });
-  try {
-    return await openAt(`${directory}/${file}`);
-  } catch (error) {
-    if (!messageOf(error).includes("unable to open database file")) throw error;
-    return await openAt(`${await Deno.realPath(directory)}/${file}`);
-  }
-}
-
 async function openFile(
   { directory, file, place, corrupt }: KvFile,
 ): Promise<OpenedKv> {
   const path = `${directory}/${file}`;
-  // If the file cannot be read here, Deno KV reports the reason below.
+  // If the file cannot be read here, SQLite reports the reason below.
   if (await isCut(path).catch(() => false)) {
     throw corrupt(`the end of ${file} is missing`, undefined);
   }
-  if (hasFatalDamage(path)) {
-    throw corrupt(`${file} cannot be opened: it is damaged`, undefined);
-  }
   let opened: OpenedKv;
   try {
-    opened = await openThroughLinks(directory, file);
+    if (hasFatalDamage(path)) {
+      throw corrupt(`${file} cannot be opened: it is damaged`, undefined);
+    }
+    opened = await openSqliteFile(
+      path,
+      async (at) => ({ kv: await Deno.openKv(at), path: at }),
+    );
   } catch (error) {
+    if (error instanceof StorageError) throw error;
     if (error instanceof Deno.errors.NotCapable) throw unusable(place, error);
     const reason = messageOf(error);
     // Only bad contents make a file unusable for ever. A full or failing disk may be repaired.

@@ -2,10 +2,8 @@
 import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import type { BinaryInput } from "../../../formats/binary_format.ts";
-import {
-  grantedPath,
-  realPath,
-} from "../../../connector/files/granted_path.ts";
+import { realPath } from "../../../base/real_path.ts";
+import { grantedPath } from "../../../connector/files/granted_path.ts";
 import { hasPlaceholder } from "../../../connector/names/template.ts";
 import { type FileSinkOptions, fixedFolder } from "../definition.ts";
 import { diskError, ifFound, keepRights, readAt } from "../disk.ts";

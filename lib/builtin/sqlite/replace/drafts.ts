@@ -5,10 +5,8 @@
 import { dirname } from "node:path";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import type { Draft, StageContext } from "../../../connector/contract.ts";
-import {
-  grantedPath,
-  realPath,
-} from "../../../connector/files/granted_path.ts";
+import { realPath } from "../../../base/real_path.ts";
+import { grantedPath } from "../../../connector/files/granted_path.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import {
   draftPrefix,
