@@ -185,6 +185,20 @@ testOrSkip(
   },
 );
 
+testOrSkip(
+  registryMissing,
+  "publish: the package is within JSR's limit of 20 MiB",
+  async () => {
+    const units: Record<string, number> = { B: 1, KB: 2 ** 10, MB: 2 ** 20 };
+    const listed = (await dryRun).matchAll(/^ +file:\S+ \((.+?)([A-Z]+)\)$/gm);
+    const bytes = listed.reduce(
+      (sum, [, size, unit]) => sum + Number(size) * units[unit!]!,
+      0,
+    );
+    assert(bytes > 2 ** 20 && bytes < 20 * 2 ** 20, `it has ${bytes} bytes`);
+  },
+);
+
 Deno.test("publish: package.json has the version and the exports of deno.json", () => {
   assertEquals(packageJson.version, manifest.version);
   assertEquals(

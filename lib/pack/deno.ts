@@ -108,5 +108,16 @@ case "$1" in serve | sidecar) export DENO_V8_FLAGS="\${DENO_V8_FLAGS-${serverV8F
   writeFile(script, text.replace(/^#!.*\n/, (first) => first + lines));
 }
 
-await runStaged((stage) => [Deno.execPath(), tool!, ...argumentsFor(stage)]);
+/**
+ * 2.9.9 is the last Deno that checks and uploads a package by itself. Later ones download a program from GitHub for
+ * that, which a machine with only a package registry cannot do.
+ */
+function publishingDeno(): readonly string[] {
+  // Releases empty each other's caches.
+  Deno.env.set("DENO_DIR", resolve(homedir(), ".cache/conveyor-publish"));
+  return [Deno.execPath(), "run", "-A", "-q", "--no-config", "npm:deno@2.9.9"];
+}
+
+const deno = tool === "publish" ? publishingDeno() : [Deno.execPath()];
+await runStaged((stage) => [...deno, tool!, ...argumentsFor(stage)]);
 if (tool === "install" && Deno.exitCode === 0) setVariables();
