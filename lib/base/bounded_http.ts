@@ -41,13 +41,18 @@ function connectionServer(): ServeConnection | undefined {
     ?.serveHttpOnConnection;
 }
 
+/** False if this Deno lacks the internal function. An HTTP port then takes any number of clients. */
+export function canBoundHttp(): boolean {
+  return connectionServer() !== undefined;
+}
+
 /** Throws if it cannot listen. After a failed accept, the port closes and `finished` rejects. */
 export function serveHttp(
   options: HttpServeOptions,
   answer: Answer,
 ): RuntimeServer {
   const { hostname, port, tls, signal, bounds } = options;
-  if (bounds && connectionServer()) {
+  if (bounds && canBoundHttp()) {
     return new BoundedServer(options, bounds, answer);
   }
   const onListen = (): void => {};

@@ -1,5 +1,6 @@
 // Pure
 /** What differs on Windows and macOS. Each function takes the system, so that tests on Linux reach every branch. */
+import { pinnedDenoRelease } from "./deno_releases.ts";
 import { messageOf } from "./errors.ts";
 
 /** `unix` is Linux, and every other system. */
@@ -74,7 +75,7 @@ export function unusableFolder(system: System, programFile: string): string {
 /** How a user without root gets the command `deno`. On Windows, npm's own folder is the user's, and is on the PATH. */
 export function denoAdvice(system: System): string {
   const command = system === "windows"
-    ? "npm install -g deno@2.9.6"
-    : 'npm install -g --prefix ~/.local deno@2.9.6 && export PATH="$HOME/.local/bin:$PATH"';
+    ? `npm install -g deno@${pinnedDenoRelease}`
+    : `npm install -g --prefix ~/.local deno@${pinnedDenoRelease} && export PATH="$HOME/.local/bin:$PATH"`;
   return `to install it, run: ${command}`;
 }

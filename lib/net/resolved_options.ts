@@ -3,6 +3,7 @@
  * grpc-js.
  */
 import { readFile } from "node:fs/promises";
+import { requireCertificateCheck } from "../base/certificate_check.ts";
 import {
   Code,
   ConveyorError,
@@ -155,6 +156,7 @@ async function pemOf(
     }
     return undefined;
   }
+  requireCertificateCheck();
   const ca = await pem("tls.ca", tls.ca, tls.caFile);
   const cert = await pem("tls.cert", tls.cert, tls.certFile);
   const key = await pem("tls.key", tls.key, tls.keyFile);

@@ -2,6 +2,7 @@
  * The router as a library: options in, a running router out. lib/router/running_router.ts has its
  * parts and their order.
  */
+import { requireCertificateCheck } from "../base/certificate_check.ts";
 import type { Pipeline } from "../../clients/forms/pipeline.ts";
 import type { FilePipeline } from "../apply/pipeline_file.ts";
 import type { RequireGrant } from "../apply/setting_references.ts";
@@ -64,6 +65,8 @@ export class RouterServer implements AsyncDisposable {
    * or an address in use.
    */
   async start(): Promise<RouterAddresses> {
+    const hasTls = this.#options.grpc.tls !== undefined;
+    if (hasTls) requireCertificateCheck();
     this.#starting ??= RunningRouter.start(
       { ...this.#options, files: filesStates.get(this) },
       (reason) => this.#fail(reason),
@@ -72,7 +75,6 @@ export class RouterServer implements AsyncDisposable {
     try {
       const running = await this.#starting;
       routerParts.set(this, running.parts);
-      const hasTls = this.#options.grpc.tls !== undefined;
       this.#url = listenerUrl(running.addresses.grpc, hasTls);
       return running.addresses;
     } catch (error) {

@@ -2,6 +2,7 @@
  * The sidecar as a library: options in, a running sidecar out. running_sidecar.ts has its parts and
  * their order.
  */
+import { requireCertificateCheck } from "../base/certificate_check.ts";
 import { requireDeno } from "../base/platform.ts";
 import type { Renewal } from "../net/access/guard.ts";
 import { optionsFor } from "../net/options_for.ts";
@@ -95,7 +96,8 @@ export class Sidecar implements AsyncDisposable {
   }
 
   async #start(): Promise<SidecarAddresses> {
-    const { routers, connect, guard: { dial } } = this.#options;
+    const { routers, connect, grpc, guard: { dial } } = this.#options;
+    if (grpc.tls || routers[0]!.startsWith("https:")) requireCertificateCheck();
     const running = new RunningSidecar(
       this.#options,
       RouterChannel.open(

@@ -1,6 +1,7 @@
 /** One connection to MySQL or MariaDB. Its values are exact: numbers that a double could change are texts. */
 import type { Duplex } from "node:stream";
 import mysql from "mysql2";
+import { requireCertificateCheck } from "../../base/certificate_check.ts";
 import { abortable } from "../../base/abortable.ts";
 import { Code, messageOf } from "../../base/errors.ts";
 import {
@@ -225,6 +226,8 @@ async function tlsOf(
   { mode, files }: LoginPlan,
   { tls }: ServerOptions,
 ): Promise<mysql.SslOptions> {
+  const verifies = mode.startsWith("verify");
+  if (verifies) requireCertificateCheck();
   const pems: { ca?: string; cert?: string; key?: string } = {};
   for (const name of ["ca", "cert", "key"] as const) {
     const pem = tls?.[name] ?? (files[name] &&
@@ -237,7 +240,7 @@ async function tlsOf(
   }
   return {
     ...pems,
-    rejectUnauthorized: mode.startsWith("verify"),
+    rejectUnauthorized: verifies,
     verifyIdentity: mode === "verify_identity",
   };
 }

@@ -13,6 +13,10 @@ import {
   type NatsConnection,
   type TlsOptions,
 } from "@nats-io/transport-node";
+import {
+  certificateCheckMissing,
+  verifiesCertificates,
+} from "../../base/certificate_check.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { systemRandom } from "../../base/random.ts";
@@ -25,6 +29,7 @@ import {
 import { Redialer } from "../../connector/connection/redialer.ts";
 import { Shared } from "../../connector/connection/shared.ts";
 import { connectionFields, type ConnectionOptions } from "./definition.ts";
+import { offersTls } from "./greeting.ts";
 import { natsConnectMs, natsRequestMs } from "./limits.ts";
 import { foreignAnswer, noStreamAnswers, Publisher } from "./publisher.ts";
 import { avoidCopies } from "./transport.ts";
@@ -125,6 +130,11 @@ async function dial(
   handshakeFirst: boolean,
   { username, password = "", token, credentials, tls }: ConnectionOptions,
 ): Promise<Nats> {
+  const requiresTls = tls !== undefined || handshakeFirst;
+  // The library starts TLS by itself if the server offers it.
+  if (!verifiesCertificates && (requiresTls || await offersTls(server))) {
+    throw certificateCheckMissing();
+  }
   const core = await connect({
     name: "conveyor",
     servers: server,
@@ -141,8 +151,8 @@ async function dial(
         new TextEncoder().encode(`${credentials}\n`),
       ),
     },
-    ...(tls || handshakeFirst) &&
-      { tls: { ...tls, handshakeFirst } as TlsOptions },
+    ...requiresTls && { tls: { ...tls, handshakeFirst } as TlsOptions },
+    ...!verifiesCertificates && { tls: null },
   });
   avoidCopies(core);
   const payloadBytesMax = core.info!.max_payload;

@@ -1,5 +1,6 @@
 /** Connects to one Redis server, and translates the errors of its library. */
 import { Redis } from "ioredis";
+import { requireCertificateCheck } from "../../base/certificate_check.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { Redialer } from "../../connector/connection/redialer.ts";
@@ -94,12 +95,14 @@ async function dial(
   // The library would read any of its options from the query of a URL, such as another host.
   const parts = new URL(url);
   const colon = address.lastIndexOf(":");
+  const hasTls = tls !== undefined || parts.protocol === "rediss:";
+  if (hasTls) requireCertificateCheck();
   const redis = new Redis({
     host: bareHost(address.slice(0, colon)),
     port: Number(address.slice(colon + 1)),
     username: username ?? decodeURIComponent(parts.username),
     password: password ?? decodeURIComponent(parts.password),
-    ...(tls || parts.protocol === "rediss:") && { tls: { ...tls } },
+    ...hasTls && { tls: { ...tls } },
     protocol: 2,
     lazyConnect: true,
     retryStrategy: null,

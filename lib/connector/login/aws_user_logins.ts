@@ -2,14 +2,26 @@
  * The logins of the user who runs `once`, `copy` or `peek`, from single providers of AWS's SDK. Its default chain
  * would ask the metadata service of any machine without keys. Only the main thread has the user's variables.
  */
+import { Agent } from "node:https";
 import process from "node:process";
 import { getCACertificates } from "node:tls";
 import { fromIni } from "@aws-sdk/credential-provider-ini";
 import { parseKnownFiles } from "@smithy/core/config";
 import { fromInstanceMetadataSource } from "@smithy/credential-provider-imds";
+import { requireCertificateCheck } from "../../base/certificate_check.ts";
 import type { AwsProfiles } from "../address.ts";
 import type { DatedKeys, UserLogin } from "./aws_options.ts";
 import { awsRequestMs } from "./limits.ts";
+
+/** Only the SDK knows whether a profile needs a request. */
+class VerifyingAgent extends Agent {
+  override createConnection(
+    ...args: Parameters<Agent["createConnection"]>
+  ): ReturnType<Agent["createConnection"]> {
+    requireCertificateCheck();
+    return super.createConnection(...args);
+  }
+}
 
 export function awsProfiles(): Promise<AwsProfiles> {
   return parseKnownFiles({ ignoreCache: true });
@@ -36,7 +48,9 @@ export async function userKeys(
         requestHandler: {
           requestTimeout: awsRequestMs,
           throwOnRequestTimeout: true,
-          ...ca && { httpsAgent: { ca: [...getCACertificates(), ca] } },
+          httpsAgent: new VerifyingAgent(
+            ca ? { ca: [...getCACertificates(), ca] } : {},
+          ),
         },
       },
       mfaCodeProvider() {

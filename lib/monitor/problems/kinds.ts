@@ -1,4 +1,5 @@
 /** All kinds of problems. A new row reaches `status`, the banner, the log and the metric. */
+import { pinnedDenoRelease } from "../../base/deno_releases.ts";
 
 /** Critical: data stands still or is missing, or the cluster is at risk. */
 export type Severity = "critical" | "warning";
@@ -178,6 +179,10 @@ const kinds = {
     severity: "warning",
     advice:
       "Raise the memory limit, or spread the clients over more routers or sidecars",
+  },
+  http_unbounded: {
+    severity: "warning",
+    advice: `Run the process with Deno ${pinnedDenoRelease}`,
   },
   no_news: {
     severity: "warning",

@@ -246,7 +246,7 @@ class ServerStream extends Stream implements HoldingCall {
     this.#hasHeaders = true;
     this.#waitsForTrailers = options.waitForTrailers === true;
     if (options.endStream) this.writableEnded = true;
-    // Deno 2.9.6 lacks the constant with which grpc-js refuses a request that is no gRPC call.
+    // Deno 2.9.10 lacks the constant with which grpc-js refuses a request that is no gRPC call.
     const isNoCall = headers[":status"] === undefined && ":status" in headers;
     this.session.connection.respond(
       this.state,

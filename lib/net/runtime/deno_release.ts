@@ -2,6 +2,7 @@
  * The Deno releases that must not be used with this package. A release that is not listed may be
  * untested: `deno task soak` shows if it can be used.
  */
+import { isOlderRelease, pinnedDenoRelease } from "../../base/deno_releases.ts";
 import { log } from "../../base/log.ts";
 import { denoVersion, thisSystem } from "../../base/platform.ts";
 import { denoAdvice } from "../../base/systems.ts";
@@ -12,9 +13,6 @@ interface UnfitRange {
   readonly before: string;
   readonly reason: string;
 }
-
-/** The release that this package is tested with. */
-export const pinnedDenoRelease = "2.9.6";
 
 /** In ascending order. Measured with grpc-js 1.14.7. */
 const unfitRanges: readonly UnfitRange[] = [
@@ -33,7 +31,7 @@ export function releaseWarning(
 ): string | undefined {
   if (version === undefined) return undefined;
   const unfit = unfitRanges.find(({ from, before }) =>
-    !isOlder(version, from) && isOlder(version, before)
+    !isOlderRelease(version, from) && isOlderRelease(version, before)
   );
   return unfit &&
     `Deno ${version} cannot be used with this package: ${unfit.reason}; ` +
@@ -54,18 +52,4 @@ export function warnAboutRelease(
   if (warning === undefined) return;
   isLogged = true;
   log.warn(`${warning}; ${denoAdvice(thisSystem)}`);
-}
-
-/** A release candidate is older than its release. A canary ("+") is not. */
-function isOlder(version: string, than: string): boolean {
-  const [a, b] = [parse(version), parse(than)];
-  for (let i = 0; i < a.length; i++) {
-    if (a[i] !== b[i]) return a[i]! < b[i]!;
-  }
-  return false;
-}
-
-function parse(version: string): readonly number[] {
-  const [release = "", candidate] = version.split("+", 1)[0]!.split("-", 2);
-  return [...release.split(".").map(Number), candidate === undefined ? 1 : 0];
 }

@@ -1,5 +1,5 @@
 /**
- * Keeps a listener of node:net accepting. After one failed accept, as when no file is free, Deno 2.9.6 reports
+ * Keeps a listener of node:net accepting. After one failed accept, as when no file is free, Deno 2.9.10 reports
  * nothing and never accepts again. Node.js recovers by itself.
  *
  * A second `listen` on the handle wakes a TCP listener, and loses no caller that waits. A Unix socket refuses that

@@ -1,5 +1,7 @@
 /** Finds the problems that both a router and a sidecar can have. */
+import { canBoundHttp } from "../../base/bounded_http.ts";
 import type { Clock } from "../../base/clock.ts";
+import { memoryBounds } from "../../base/memory_limit.ts";
 import {
   eventLastsMs,
   overloadedLagMs,
@@ -45,6 +47,7 @@ export function processFinders(parts: ProcessParts): Finder[] {
       ),
     () => roomFindings(parts.flow.crowding),
     () => refusedClients(parts),
+    unboundedHttp,
     refusalFinder(parts),
     () => certificates(parts),
     () => invalidTokens(parts),
@@ -98,6 +101,13 @@ function* refusedClients({ clock }: ProcessParts): Iterable<Finding> {
   if (!refusal || clock.monotonicMs() - refusal.atMs > eventLastsMs) return;
   const text = "A port has refused clients";
   yield { kind: "clients_refused", text, detail: refusal.reason };
+}
+
+function* unboundedHttp(): Iterable<Finding> {
+  if (canBoundHttp() || memoryBounds().connections === Infinity) return;
+  const text =
+    "This Deno cannot bound the clients of HTTP ports, so many clients can exceed the memory limit";
+  yield { kind: "http_unbounded", text };
 }
 
 function* certificates({ guard, clock }: ProcessParts): Iterable<Finding> {

@@ -20,6 +20,7 @@ const healthKinds: readonly ProblemKind[] = [
   "disk_slow",
   "room_short",
   "clients_refused",
+  "http_unbounded",
   "no_news",
   "certificate",
   "overloaded",

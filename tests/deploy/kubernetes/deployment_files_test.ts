@@ -12,7 +12,7 @@ import {
 import { sidecarSettings } from "../../../lib/cli/sidecar_settings.ts";
 import { variableOf } from "../../../lib/cli/setting.ts";
 import { drainTimeoutMs } from "../../../lib/net/limits.ts";
-import { pinnedDenoRelease } from "../../../lib/net/runtime/deno_release.ts";
+import { pinnedDenoRelease } from "../../../lib/base/deno_releases.ts";
 import { all, file, files } from "../deployment_files.ts";
 
 const root = new URL("../../../", import.meta.url);

@@ -1,4 +1,5 @@
 /** The socket to a broker. Without TLS it is the runtime's own, which takes much less CPU time than a stream. */
+import { requireCertificateCheck } from "../../../base/certificate_check.ts";
 import { abortable } from "../../../base/abortable.ts";
 import type { TopicOptions } from "../definition.ts";
 import { kafkaKeepAliveMs } from "../limits.ts";
@@ -67,6 +68,7 @@ async function openSecure(
   port: number,
   { tls, verifiesName, receiver, closing, ended }: SocketParts,
 ): Promise<Write> {
+  requireCertificateCheck();
   const { connect } = await import("node:tls");
   const { isIP } = await import("node:net");
   closing.throwIfAborted();

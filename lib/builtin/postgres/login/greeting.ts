@@ -8,6 +8,7 @@ import { connect as connectPlain } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import postgres from "postgres";
+import { requireCertificateCheck } from "../../../base/certificate_check.ts";
 import { abortable } from "../../../base/abortable.ts";
 import { ConveyorError } from "../../../base/errors.ts";
 import type { Dialled } from "../../../connector/connection/paced_socket.ts";
@@ -131,6 +132,7 @@ class Attempt {
   async #startTls(plan: LoginPlan, isOptional: boolean): Promise<void> {
     const { tls, transport } = this.login, plain = this.#plain!;
     const settings = await tlsSettings(plan, tls, this.server);
+    if (settings.rejectUnauthorized) requireCertificateCheck();
     if (plan.known.sslnegotiation !== "direct") {
       const answer = `${await this.#ask(tlsRequest, () => true)}`;
       if (answer === "N" && isOptional) return;

@@ -29,6 +29,7 @@ import {
 } from "../worker_steps.ts";
 import { ConcurrentBatches } from "./concurrent_batch.ts";
 import { Pages, type Poll } from "./pages.ts";
+import { refuseUnverifiedTls } from "./refused_tls.ts";
 import { Requests } from "./requests.ts";
 import { RecordPool } from "./record_pool.ts";
 
@@ -38,6 +39,7 @@ let progressMs = 0;
 startWorker(serve);
 
 async function serve(timeoutMs: number): Promise<void> {
+  refuseUnverifiedTls();
   await prepareGlobals();
   const setup: NetworkSetup = JSON.parse(new TextDecoder().decode(readFrame()));
   const requests = new Requests(setup, timeoutMs);

@@ -1,8 +1,6 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import {
-  pinnedDenoRelease,
-  releaseWarning,
-} from "../../../../lib/net/runtime/deno_release.ts";
+import { pinnedDenoRelease } from "../../../../lib/base/deno_releases.ts";
+import { releaseWarning } from "../../../../lib/net/runtime/deno_release.ts";
 
 Deno.test("releaseWarning() is empty unless a release is known to be unfit", () => {
   for (
@@ -21,7 +19,7 @@ Deno.test("releaseWarning() is empty unless a release is known to be unfit", () 
 Deno.test("releaseWarning() names the release, the reason and the solution", () => {
   assertEquals(
     releaseWarning("2.6.10"),
-    "Deno 2.6.10 cannot be used with this package: it cannot serve grpc-js; use Deno 2.9.6",
+    "Deno 2.6.10 cannot be used with this package: it cannot serve grpc-js; use Deno 2.9.10",
   );
   for (const version of ["2.7.0", "2.9.3", "2.9.4-rc.1"]) {
     assertStringIncludes(
@@ -51,7 +49,7 @@ async function written(...versions: string[]): Promise<string> {
 }
 
 Deno.test("warnAboutRelease() warns once about an unfit release", async () => {
-  const lines = (await written("2.9.6", "2.6.0", "2.6.0")).trim().split("\n");
+  const lines = (await written("2.9.10", "2.6.0", "2.6.0")).trim().split("\n");
   assertEquals(lines.length, 1);
   assert(lines[0]!.includes("WARN") && lines[0]!.includes("2.6.0"), lines[0]);
 });
@@ -62,5 +60,5 @@ Deno.test("warnAboutRelease() says how to install the pinned release", async () 
 });
 
 Deno.test("warnAboutRelease() prints nothing for the pinned release", async () => {
-  assertEquals(await written("2.9.6"), "");
+  assertEquals(await written("2.9.10"), "");
 });
