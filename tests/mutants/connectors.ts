@@ -708,4 +708,22 @@ export const connectorMutants: readonly Mutant[] = [{
     from: " && !isGeneratorFunction(sink)",
     to: "",
   }],
+}, {
+  name: "no SQLite file opens behind a link",
+  job: "integration/linked_files",
+  filter: "a buffer",
+  edits: [{
+    file: "lib/base/database_file.ts",
+    from: "open(realPath(path))",
+    to: "open(path)",
+  }],
+}, {
+  name: "a store that cannot be opened counts as undamaged",
+  job: "integration/linked_files",
+  filter: "cannot be opened",
+  edits: [{
+    file: "lib/metadata/store/fatal_damage.ts",
+    from: "throw error;",
+    to: "return false;",
+  }],
 }];

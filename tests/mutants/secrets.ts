@@ -72,4 +72,13 @@ export const secretMutants: readonly Mutant[] = [{
     from: "isPublic ? plan.publicMode : plan.mode",
     to: "plan.mode",
   }],
+}, {
+  name: "a Deno that accepts forged certificates dials with TLS",
+  job: "integration/forged_certificates",
+  filter: "2.9.6, no command",
+  edits: [{
+    file: "lib/base/certificate_check.ts",
+    from: '"2.9.8");',
+    to: '"2.9.4");',
+  }],
 }];

@@ -8,7 +8,7 @@ import {
   type StatementSync,
 } from "node:sqlite";
 import { crc32 } from "node:zlib";
-import { openSqliteFile } from "../../base/sqlite_file.ts";
+import { openDatabaseFile } from "../../base/database_file.ts";
 import { type Head, sealHead, unsealHead } from "./head.ts";
 import { diskLogBytes, diskPageBytes } from "./limits.ts";
 
@@ -103,7 +103,7 @@ export class Tables {
   constructor(path: string, isDamaged = false) {
     if (!isDamaged) requireWriteVersion(path);
     const options = { readOnly: isDamaged, defensive: !isDamaged };
-    this.#database = openSqliteFile(
+    this.#database = openDatabaseFile(
       path,
       (at) => new DatabaseSync(at, options),
     );

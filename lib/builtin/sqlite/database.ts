@@ -12,7 +12,7 @@ import {
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
-import { openSqliteFile } from "../../base/sqlite_file.ts";
+import { openDatabaseFile } from "../../base/database_file.ts";
 import {
   grantedPath,
   type PathLimits,
@@ -266,7 +266,7 @@ export class Database {
     if (id === undefined && !creates) throw new Error("it does not exist");
     const path = grantedPath(this.#path, this.#stage);
     if (id === undefined) Deno.mkdirSync(dirname(path), { recursive: true });
-    const connection = openSqliteFile(
+    const connection = openDatabaseFile(
       path,
       (at) => new DatabaseSync(at, { readOnly: this.#access === "read" }),
     );
@@ -299,7 +299,7 @@ export class Database {
       const path = Deno.realPathSync(grantedPath(this.#path, this.#stage));
       if (Deno.statSync(`${path}-wal`).size > 0) return;
       if (!processPermits.query({ name: "write", path })) return;
-      using connection = openSqliteFile(path, (at) => new DatabaseSync(at));
+      using connection = openDatabaseFile(path, (at) => new DatabaseSync(at));
       connection.exec("pragma schema_version");
     } catch {
       // The file has no such journal, or is in use, or can only be read.

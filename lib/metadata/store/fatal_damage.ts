@@ -5,7 +5,7 @@
  */
 import { DatabaseSync } from "node:sqlite";
 import { messageOf } from "../../base/errors.ts";
-import { openSqliteFile } from "../../base/sqlite_file.ts";
+import { openDatabaseFile } from "../../base/database_file.ts";
 
 /** The words of SQLite for bad contents. A full or failing disk has others. */
 export const damageReasons = /not a database|malformed|unsupported file format/;
@@ -19,7 +19,7 @@ const unfinishedReasons = /no such table|attempt to write a readonly database/;
 export function hasFatalDamage(path: string): boolean {
   try {
     Deno.statSync(path);
-    using database = openSqliteFile(
+    using database = openDatabaseFile(
       path,
       (at) => new DatabaseSync(at, { readOnly: true }),
     );

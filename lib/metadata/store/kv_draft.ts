@@ -3,7 +3,7 @@ import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { processPermits } from "../../base/permissions.ts";
-import { openSqliteFile } from "../../base/sqlite_file.ts";
+import { openDatabaseFile } from "../../base/database_file.ts";
 import { privateFileMode } from "./private_files.ts";
 
 /** A versionstamp begins with the counter of the commits, in hex. */
@@ -27,12 +27,12 @@ export class KvDraft implements AsyncDisposable {
     await removeDatabase(own);
     // SQLite gives its other files the mode of this one.
     await Deno.writeFile(own, new Uint8Array(0), { mode: privateFileMode });
-    return new KvDraft(await openSqliteFile(own, Deno.openKv), own);
+    return new KvDraft(await openDatabaseFile(own, Deno.openKv), own);
   }
 
   /** Makes the next versionstamp higher than `stamp`. A lower one would show an older copy of the file. */
   stampAfter(stamp: string): void {
-    using database = openSqliteFile(
+    using database = openDatabaseFile(
       this.#path,
       (at) => new DatabaseSync(at, { timeout: lockWaitMs }),
     );

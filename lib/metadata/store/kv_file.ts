@@ -4,7 +4,7 @@
  * the data is really in a file.
  */
 import { ConveyorError, messageOf } from "../../base/errors.ts";
-import { openSqliteFile } from "../../base/sqlite_file.ts";
+import { openDatabaseFile } from "../../base/database_file.ts";
 import { kvPageValuesAtOnce } from "../limits.ts";
 import { isCut } from "./cut_file.ts";
 import { damageReasons, hasFatalDamage } from "./fatal_damage.ts";
@@ -91,7 +91,7 @@ export async function openKvFile(where: KvFile): Promise<MarkedKv> {
         if (!isOpen) {
           kv = await usable(
             where.place,
-            () => openSqliteFile(path, Deno.openKv),
+            () => openDatabaseFile(path, Deno.openKv),
           );
         }
         isOpen = true;
@@ -192,7 +192,7 @@ async function openFile(
     if (hasFatalDamage(path)) {
       throw corrupt(`${file} cannot be opened: it is damaged`, undefined);
     }
-    opened = await openSqliteFile(
+    opened = await openDatabaseFile(
       path,
       async (at) => ({ kv: await Deno.openKv(at), path: at }),
     );

@@ -6,7 +6,10 @@ import { realPath } from "./real_path.ts";
  * Returns the result of `open`, which may be a promise. The real path needs its own permission, so it is only the
  * second choice.
  */
-export function openSqliteFile<T>(path: string, open: (path: string) => T): T {
+export function openDatabaseFile<T>(
+  path: string,
+  open: (path: string) => T,
+): T {
   const openReal = (error: unknown): T => {
     if (!messageOf(error).includes("unable to open database file")) throw error;
     return open(realPath(path));
