@@ -75,7 +75,7 @@ export const secretMutants: readonly Mutant[] = [{
 }, {
   name: "a Deno that accepts forged certificates dials with TLS",
   job: "integration/forged_certificates",
-  filter: "2.9.6, no command",
+  filter: "no command",
   edits: [{
     file: "lib/base/certificate_check.ts",
     from: '"2.9.8");',
