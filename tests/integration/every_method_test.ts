@@ -135,6 +135,8 @@ Deno.test("every method of every service answers through a follower and through 
     const unanswered = paths.filter((path) => !called.get(path));
     assertEquals(paths.filter((path) => !called.has(path)), []);
     assertEquals(unanswered, [
+      // No process serves it.
+      "/conveyor.checkpoint.CheckpointService/NoteTurn",
       // These answer only for a connector that knows times.
       "/conveyor.checkpoint.CheckpointService/ResetSourceToTime",
       "/conveyor.checkpoint.CheckpointService/ResetSourceForSinks",
