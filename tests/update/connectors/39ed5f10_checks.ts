@@ -9,13 +9,16 @@ import { reader, serveBook } from "../../fixtures/releases/39ed5f10/books.ts";
 import { totalChecks } from "./dbc4ea43_checks.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 
-export async function readerChecks(update: Update): Promise<UpdateChecks> {
+export async function readerChecks(
+  update: Update,
+  sinkSettings: object = {},
+): Promise<UpdateChecks> {
   const checks = await totalChecks(update);
   const { routers, stack } = update;
   const both = ["debit", "credit"], keys: string[] = [];
   stack.use(await serveBook(routers.urls, keys));
   await routers.apply(
-    both.map((id) => JSON.stringify(reader(id))).join("\n---\n"),
+    both.map((id) => JSON.stringify(reader(id, sinkSettings))).join("\n---\n"),
   );
 
   async function keysAt(router: string): Promise<Set<string>> {

@@ -50,7 +50,8 @@ const checksOf: Record<
   "dbc4ea43": totalChecks,
   "39ed5f10": readerChecks,
   "0e33c0539": readerChecks,
-  "edf80b90a": readerChecks,
+  // This release refuses two readers with one target unless they state `own_keys`.
+  "edf80b90a": (update) => readerChecks(update, { own_keys: true }),
 };
 
 /** The numbers that are sent at a time. */
