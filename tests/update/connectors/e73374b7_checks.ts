@@ -9,6 +9,9 @@ import { until } from "../../fixtures/time/until.ts";
 import { scheduleChecks } from "./a257a774_checks.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 
+/** These releases leave out the values of a column that has vanished. Later ones make dead letters. */
+const leavingOut = ["e73374b7", "dbc4ea43", "39ed5f10", "0e33c0539"];
+
 export async function unaryChecks(update: Update): Promise<UpdateChecks> {
   const checks = await scheduleChecks(update);
   const { routers, database: { sql, url }, applyLine } = update;
@@ -18,6 +21,7 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
     connector: { postgres },
   }]);
   const pushed: number[] = [];
+  const leavesOut = leavingOut.includes(update.release);
 
   async function pushToEach(note?: string): Promise<void> {
     for (const router of routers.urls) {
@@ -34,6 +38,7 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
     async atStart() {
       await checks.atStart?.();
       await pushToEach("a");
+      if (!leavesOut) return;
       await sql`alter table unary_events drop note`;
       await pushToEach("a");
     },
@@ -41,6 +46,7 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
     async atEachStep() {
       await checks.atEachStep!();
       await pushToEach();
+      if (!leavesOut) return;
       for (const router of routers.urls) await untilLeftOutDataListed(router);
     },
 

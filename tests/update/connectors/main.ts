@@ -87,6 +87,7 @@ await using routers = await RouterCluster.start(
   (id) => ({ ...released, env: envOf(id) }),
 );
 const checks = await checksOf[release]!({
+  release,
   routers,
   database,
   folder,

@@ -3,6 +3,8 @@ import type { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import type { PostgresServer } from "../../connectors/servers/postgres.ts";
 
 export interface Update {
+  /** The commit from which the routers are updated. */
+  readonly release: string;
   readonly routers: RouterCluster;
   /** The load inserts into its table `numbers`, from `n` = 0 on. */
   readonly database: PostgresServer;
