@@ -308,3 +308,58 @@ testOrSkip(
       await router.url();
     }),
 );
+
+testOrSkip(
+  oldDenoMissing,
+  "under Deno 2.9.6, a profile does not send the container's token over TLS",
+  () =>
+    inFolder(async (cwd) => {
+      await using trap = await trapWith("foreign_v1");
+      Deno.writeTextFileSync(
+        `${cwd}/config`,
+        "[default]\nregion = eu-west-1\ncredential_source = EcsContainer\nrole_arn = arn:aws:iam::123456789012:role/reader\n",
+      );
+      await using run = new ServerProcess(["peek", "s3://shop/orders.csv"], {
+        runtime: oldDeno("2.9.6"),
+        deno: onLoopback,
+        script: "clients/ctl/conveyor.ts",
+        cwd,
+        env: {
+          AWS_CONFIG_FILE: `${cwd}/config`,
+          AWS_CONTAINER_AUTHORIZATION_TOKEN: "secret",
+          AWS_CONTAINER_CREDENTIALS_FULL_URI: `https://${trap.address}`,
+          AWS_EC2_METADATA_DISABLED: "true",
+          AWS_ENDPOINT_URL: `https://${trap.address}`,
+          NODE_EXTRA_CA_CERTS: caFile,
+        },
+      });
+      const outcome = await outcomeOf(trap, () => run.lines[0]);
+      assertEquals(outcome, "asks for a newer Deno");
+    }),
+);
+
+testOrSkip(
+  oldDenoMissing,
+  "under Deno 2.9.6, NATS without TLS says why a server has not greeted",
+  async () => {
+    await using router = await HostedRouter.start({
+      runtime: oldDeno("2.9.6"),
+    });
+    const servers = {
+      "closed the connection before its greeting": (socket) => socket.end(),
+      "did not answer in time": () => {},
+    };
+    for (const [reason, act] of Object.entries(servers)) {
+      await using trap = await trapWith("sound", (socket) => {
+        act(socket);
+        return new Promise(() => {});
+      });
+      const { stderr } = await router.tryApply(chainOf("orders", [
+        on("generate", { count: 1 }),
+        on("nats", { servers: [trap.address], subject: "orders" }),
+      ]));
+      const said = () => stderr + router.process.lines.join("\n");
+      await until(() => said().includes(reason));
+    }
+  },
+);

@@ -29,7 +29,7 @@ import {
 import { Redialer } from "../../connector/connection/redialer.ts";
 import { Shared } from "../../connector/connection/shared.ts";
 import { connectionFields, type ConnectionOptions } from "./definition.ts";
-import { offersTls } from "./greeting.ts";
+import { closedBeforeGreeting, offersTls } from "./greeting.ts";
 import { natsConnectMs, natsRequestMs } from "./limits.ts";
 import { foreignAnswer, noStreamAnswers, Publisher } from "./publisher.ts";
 import { avoidCopies } from "./transport.ts";
@@ -198,9 +198,7 @@ function reasonOf(error: unknown): string {
   if (/Subscription to "_INBOX/.test(words)) {
     return 'the login may not receive answers: add "_INBOX.>" to its subscribe permissions';
   }
-  if (words.includes(closedWithoutWords)) {
-    return "the server closed the connection before its greeting";
-  }
+  if (words.includes(closedWithoutWords)) return closedBeforeGreeting;
   if (words.includes("'tls'")) {
     return 'the option "tls" is set, but the server does not offer TLS';
   }

@@ -13,6 +13,8 @@ import type { AwsProfiles } from "../address.ts";
 import type { DatedKeys, UserLogin } from "./aws_options.ts";
 import { awsRequestMs } from "./limits.ts";
 
+const instanceSource = "Ec2InstanceMetadata";
+
 /** Only the SDK knows whether a profile needs a request. */
 class VerifyingAgent extends Agent {
   override createConnection(
@@ -32,8 +34,15 @@ export async function userKeys(
 ): Promise<DatedKeys> {
   // These providers do not look at the variable.
   const isOff = /^true$/i.test(process.env.AWS_EC2_METADATA_DISABLED ?? "");
-  if (isOff && (!profile || asksInstance(profile, await awsProfiles()))) {
+  const sources = profile
+    ? credentialSources(profile, await awsProfiles())
+    : [instanceSource];
+  if (isOff && sources.includes(instanceSource)) {
     throw new Error("AWS_EC2_METADATA_DISABLED forbids the metadata service");
+  }
+  // The provider for containers takes no agent.
+  if (sources.includes("EcsContainer") && containerHasTls()) {
+    requireCertificateCheck();
   }
   const provider = profile === undefined
     ? fromInstanceMetadataSource({ timeout: awsRequestMs })
@@ -69,12 +78,19 @@ export async function userKeys(
   };
 }
 
-function asksInstance(profile: string, profiles: AwsProfiles): boolean {
+/** Each `credential_source` of the profile, and of those that it builds on. */
+function credentialSources(profile: string, profiles: AwsProfiles): string[] {
+  const sources: string[] = [];
   const names = new Set([profile]);
   for (const name of names) {
     const { credential_source, source_profile } = profiles[name] ?? {};
-    if (credential_source === "Ec2InstanceMetadata") return true;
+    if (credential_source) sources.push(credential_source);
     if (source_profile) names.add(source_profile);
   }
-  return false;
+  return sources;
+}
+
+function containerHasTls(): boolean {
+  const url = process.env.AWS_CONTAINER_CREDENTIALS_FULL_URI ?? "";
+  return URL.parse(url)?.protocol === "https:";
 }
