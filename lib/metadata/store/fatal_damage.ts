@@ -18,7 +18,8 @@ const unfinishedReasons = /no such table|attempt to write a readonly database/;
 /** True if the file at `path` has such damage. A missing file has none. Throws if the file cannot be checked. */
 export function hasFatalDamage(path: string): boolean {
   try {
-    Deno.statSync(path);
+    // SQLite would report a folder as a failing disk.
+    if (!Deno.statSync(path).isFile) throw new Error("it is not a file");
     using database = openDatabaseFile(
       path,
       (at) => new DatabaseSync(at, { readOnly: true }),
