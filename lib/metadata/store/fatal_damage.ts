@@ -19,7 +19,9 @@ const unfinishedReasons = /no such table|attempt to write a readonly database/;
 export function hasFatalDamage(path: string): boolean {
   try {
     // SQLite would report a folder as a failing disk.
-    if (!Deno.statSync(path).isFile) throw new Error("it is not a file");
+    if (!Deno.statSync(path).isFile) {
+      throw new Error("unable to open database file: it is not a file");
+    }
     using database = openDatabaseFile(
       path,
       (at) => new DatabaseSync(at, { readOnly: true }),
