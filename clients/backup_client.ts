@@ -16,8 +16,10 @@ import {
 } from "../proto/messages/backup.ts";
 import { backupService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import { backupTimeoutMs } from "./limits.ts";
 import { RouterChannel } from "./router_channel.ts";
+
+/** Timeout of a client for creating or restoring a snapshot. */
+const backupTimeoutMs = 10 * 60_000;
 
 const { methods } = backupService;
 

@@ -6,7 +6,7 @@
  * the records that it has read for batch 41. The input stays open, so the caller can go on with its rest.
  */
 import { BatchReader } from "./batch_reader.ts";
-import { pushBatchRecords, pushLingerMs } from "./limits.ts";
+import { pushBatchRecords } from "./limits.ts";
 import {
   countOf,
   isRejected,
@@ -17,6 +17,9 @@ import type { RecordOutcome } from "./push_ledger.ts";
 import type { PushWindow } from "./push_window.ts";
 import type { Records } from "./record_stream.ts";
 import type { RecordInput } from "./records.ts";
+
+/** Time that a source client waits for a batch to fill. */
+const pushLingerMs = 5;
 
 type Outcomes = readonly RecordOutcome[];
 

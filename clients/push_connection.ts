@@ -13,13 +13,15 @@ import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import type { AckWaits } from "./ack_waits.ts";
-import { pushCloseMs } from "./limits.ts";
 import type { PushLedger, RecordOutcome } from "./push_ledger.ts";
 import { PushStream } from "./push_stream.ts";
 import type { PushAnswer, PushWire } from "./push_wire.ts";
 import { StallNotice } from "./stall_notice.ts";
 import { neverPasses, StreamQuota } from "./stream_quota.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
+
+/** `SourceClient.close` waits this long for the router to store the offset. */
+const pushCloseMs = 4_000;
 
 export interface PushParts {
   readonly transport: Transport;

@@ -12,7 +12,7 @@ import type {
 } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { batchCodec } from "../proto/shared_codecs.ts";
-import { pushBatchBytes, sharedBatchBytes } from "./limits.ts";
+import { pushBatchBytes } from "./limits.ts";
 import { repeatTest } from "./repeated_ids.ts";
 import type { PushAck } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
@@ -22,6 +22,9 @@ import {
   isOfLargeBatch,
   mayPassLater,
 } from "../lib/records/flow/acks/rejection.ts";
+
+/** Bytes up to which pushes share a batch. A router with a small buffer lowers it. */
+export const sharedBatchBytes = 64 * 1024;
 
 /** Result of one pushed record. */
 export interface RecordOutcome {

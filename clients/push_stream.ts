@@ -5,12 +5,7 @@
  */
 import { systemClock } from "../lib/base/clock.ts";
 import { AckWaits } from "./ack_waits.ts";
-import {
-  creditRequestMs,
-  pushBatchBytes,
-  pushBatchRecords,
-  waitNoteMs,
-} from "./limits.ts";
+import { pushBatchBytes, pushBatchRecords } from "./limits.ts";
 import { creditTtlMs } from "../lib/records/limits.ts";
 import { timeoutMsMax } from "../lib/base/limits.ts";
 import { backoffMs } from "../lib/base/retry.ts";
@@ -23,6 +18,11 @@ import { pushedBytes } from "./record_bytes.ts";
 import type { StreamQuota, StreamSummary } from "./stream_quota.ts";
 import type { Transport } from "../lib/net/transport.ts";
 import { nextTurn } from "../lib/base/pause.ts";
+
+/** Time without an answer after which a source client tells the router that its caller waits for acks. */
+const waitNoteMs = 5;
+/** Time without credit after which a source client requests some. */
+export const creditRequestMs = 1_000;
 
 const policy = resolveRetryPolicy();
 /** Begins the id of an empty batch. Its ack comes at once, and proves that all bytes before it arrived. */

@@ -1,11 +1,11 @@
 /** Bounds the unsettled pushes of a caller that reads a long input. */
 import { creditWindowRecords } from "../lib/records/limits.ts";
 import type { AckWaits } from "./ack_waits.ts";
-import {
-  pushBatchRecords,
-  pushWindowBytes,
-  pushWindowPushesMin,
-} from "./limits.ts";
+import { pushBatchRecords } from "./limits.ts";
+
+/** `push` and `pushAll` stop reading at these unsettled bytes, but only if so many batches are open. */
+export const pushWindowBytes = 32 * 1024 * 1024;
+const pushWindowPushesMin = 20;
 
 export class PushWindow {
   readonly #waits: AckWaits;

@@ -8,11 +8,7 @@ import { isProxyReset, reopened } from "../lib/net/reopening.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
-import {
-  passingBytes,
-  sharedBlockBytes,
-  uncommittedBytesMax,
-} from "./limits.ts";
+import { passingBytes, sharedBlockBytes } from "./limits.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import {
   exchangeRecords,
@@ -23,6 +19,9 @@ import { type RecordInput, withPayload } from "./records.ts";
 import { Resent } from "./resent.ts";
 import { bytesWrittenBy } from "./small_bytes.ts";
 import { keyOf } from "./unanswered_records.ts";
+
+/** Bytes that a sink client keeps until their commit. A stream that is reset after more bytes fails. */
+const uncommittedBytesMax = 16 * 1024 * 1024;
 
 interface Entry {
   readonly record: MessageInit<Record>;

@@ -4,9 +4,14 @@
  * only the range in which they lie. If the numbers have gaps, it would wait for records that do not
  * exist.
  */
-import { owedRecordsMax } from "./limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordId, RecordRange } from "../proto/messages/common.ts";
+
+/**
+ * Refused records of a partition that a client remembers. With more, it no longer reports when all
+ * were accepted; `giveUp()` still does.
+ */
+const owedRecordsMax = 1_000_000;
 
 /** The refused records of one partition. */
 interface RefusedRange {

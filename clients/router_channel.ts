@@ -17,14 +17,7 @@ import {
   UnansweredError,
 } from "../lib/base/errors.ts";
 import { callTimeoutMs } from "../lib/net/limits.ts";
-import {
-  routerAttempts,
-  routerAttemptTimeoutMs,
-  routerPingMs,
-  routerPingTimeoutMs,
-  routersMax,
-  routerStaggerMs,
-} from "./limits.ts";
+import { routerAttemptTimeoutMs } from "./limits.ts";
 import {
   leaderKey,
   leaderlessKey,
@@ -47,6 +40,19 @@ import type {
   StreamOptions,
   Transport,
 } from "../lib/net/transport.ts";
+
+/** Routers that a client knows. More are refused, and further leaders ignored. */
+export const routersMax = 16;
+/** Delay between dialling the routers of a list. */
+const routerStaggerMs = 250;
+/**
+ * Idle time before a client of several routers pings its router, and the time for an answer. A
+ * frozen router is left within 10 s.
+ */
+const routerPingMs = 3_000;
+const routerPingTimeoutMs = 5_000;
+/** Default number of attempts of a call that any router can answer. */
+const routerAttempts = 8;
 
 export class RouterChannel implements Transport {
   /** The given addresses, in the order in which they are tried. */

@@ -15,8 +15,10 @@ import type {
   RecordId,
   RecordRange,
 } from "../proto/messages/common.ts";
-import { settledRecordsKept } from "./limits.ts";
 import { keyOf } from "./unanswered_records.ts";
+
+/** A producer without `replays` knows this many of its latest records again. An older one fails as a used number. */
+const settledRecordsKept = 65_536;
 
 type Sent = MessageInit<Record>;
 

@@ -8,7 +8,9 @@ import {
   type RegisteredService,
   type ServiceEvent,
 } from "../proto/messages/registry.ts";
-import { watchQuietMs } from "./limits.ts";
+
+/** Time without an event after which a reopened watch asks which of its services are gone. */
+const watchQuietMs = 250;
 
 export class ServiceWatch {
   readonly #known = new Map<string, RegisteredService>();

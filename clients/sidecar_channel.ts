@@ -18,8 +18,14 @@ import type { MessageInit } from "../proto/codec.ts";
 import { HealthCheckResponseServingStatus as ServingStatus } from "../proto/messages/health.ts";
 import type { Method } from "../proto/service.ts";
 import { healthService } from "../proto/services.ts";
-import { sidecarLookMsMax, sidecarLookTimeoutMs } from "./limits.ts";
 import type { RouterChannel } from "./router_channel.ts";
+
+/**
+ * Longest pause between searches for the sidecar while a source pushes to a router, and the timeout
+ * of each.
+ */
+const sidecarLookMsMax = 3_000;
+const sidecarLookTimeoutMs = 2_000;
 
 /** Served by routers only. */
 const routerOnly = "conveyor.source.SourceRouter";

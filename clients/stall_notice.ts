@@ -3,7 +3,9 @@
  * is away, as only its router knows the reason.
  */
 import { systemScheduler } from "../lib/base/scheduler.ts";
-import { pushNoticeMs } from "./limits.ts";
+
+/** Time without a settled record after which a source logs that it waits. */
+const pushNoticeMs = 10_000;
 
 /** Watches the acks of one source. Reports each stall once. */
 export class StallNotice {

@@ -5,12 +5,16 @@
  * would lose every ack. So the quota is halved while streams are cut, and a stream ends by itself at
  * its quota. The quota grows again later, because the resets may have had another cause.
  */
-import {
-  passingBytes,
-  quotaHoldStreams,
-  recordResetMsMax,
-  recordResetsMax,
-} from "./limits.ts";
+import { passingBytes } from "./limits.ts";
+
+/** Push streams that end well before a lowered quota of bytes is doubled again. */
+export const quotaHoldStreams = 16;
+/**
+ * A record is rejected if so many streams in a row are reset at it, each within this time. A later
+ * reset can be the timeout of a proxy.
+ */
+export const recordResetsMax = 4;
+const recordResetMsMax = 10_000;
 
 /** What one push stream sent and received. */
 export interface StreamSummary {

@@ -4,8 +4,12 @@
  * the last value counts, as in every protobuf map.
  */
 import type { FieldReader } from "./field_reader.ts";
-import { encodedKeyBytesMax, encodedKeysMax } from "./limits.ts";
 import { cachedText } from "./text_cache.ts";
+
+/** Requested keys of metadata whose bytes are kept. One more removes them all. */
+const encodedKeysMax = 64;
+/** A longer key is encoded again after each other key. */
+const encodedKeyBytesMax = 256;
 
 const metadataTag = 0x2a;
 const keyTag = 0x0a;

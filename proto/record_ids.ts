@@ -4,11 +4,13 @@
  * an id is repeated, both are merged, as protobuf prescribes. A missing id is empty.
  */
 import { constantTexts, constantWords } from "../lib/base/constant_column.ts";
-import { viewRecordsMax } from "./limits.ts";
 import type { FieldReader } from "./field_reader.ts";
 import type { RecordId } from "./messages/common.ts";
 import { RepeatedText } from "./text_cache.ts";
 import { WireError } from "./wire.ts";
+
+/** Records in one view. More are refused, as empty records cost more in memory than on the wire. */
+export const viewRecordsMax = 1_000_000;
 
 const sourceColumn = constantTexts();
 const partitionColumn = constantWords(), highColumn = constantWords();

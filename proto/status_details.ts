@@ -3,11 +3,13 @@
  * tools of all languages read this format from the trailer `grpc-status-details-bin`.
  */
 import type { Code, FieldViolation } from "../lib/base/errors.ts";
-import { retryDelayMsMax } from "./limits.ts";
 import { type Codec, codecOf } from "./codec.ts";
 import type { Related } from "./messages/common.ts";
 import type { BadRequest, RetryInfo, Status } from "./messages/status.ts";
 import { schema } from "./schema.ts";
+
+/** Longest pause that a peer may request. A longer one is shortened to this. */
+export const retryDelayMsMax = 60_000;
 
 export interface StatusDetails {
   /** Faults of the request. */

@@ -6,6 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import manifest from "../deno.json" with { type: "json" };
 import { builtins } from "../lib/builtin/connectors.ts";
 import { namesOf } from "../lib/connector/definition.ts";
+import { losesRecord } from "./fixtures/manual/limits_page.ts";
 import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
 
 /**
@@ -447,6 +448,50 @@ Deno.test("architecture a pipeline without aggregate loads only the options of i
       (isOfTotals(path) ? [] : imports)
         .filter((it) => !it.typeOnly && !it.isLate && isOfTotals(it.target))
         .map(({ target }) => `must not load ${target}`)
+    ),
+    [],
+  );
+});
+
+/** A comment, and the constants that it describes. */
+const limitGroup =
+  /^\/\*\*((?:(?!\*\/).)*)\*\/\n((?:(?:export )?const [^;]*;\n)+)/gms;
+
+Deno.test("architecture a limits.ts has only limits that are shared, or that the manual shows", () => {
+  const manual = readText("tests/fixtures/manual/limits.md");
+  const files = sources.filter(({ path }) => path.endsWith("/limits.ts"));
+  assert(files.length > 20);
+  const found = files.flatMap(({ path, text }) => {
+    const importers = sources.filter(({ imports }) =>
+      imports.some(({ target }) => target === path)
+    );
+    return Array.from(text.matchAll(limitGroup)).flatMap(([group, , code]) => {
+      const names = code!.match(/(?<=^export const )\w+/gm) ?? [];
+      const anyName = new RegExp(`\\b(${names.join("|")})\\b`);
+      const uses = (text: string) => anyName.test(codeLines(text).join("\n"));
+      const users = importers.filter(({ text }) => uses(text));
+      const isShown = names.some((name) =>
+        new RegExp(`[{.]${name}\\}`).test(manual)
+      );
+      const isInOtherLimit = uses(text.replace(group, "")) ||
+        users.some((user) => files.includes(user));
+      return isShown || isInOtherLimit || users.length !== 1
+        ? []
+        : [`${path}: declare ${names.join(", ")} in ${users[0]!.path}`];
+    });
+  });
+  assertEquals(found, []);
+});
+
+Deno.test("architecture a limit that costs a record is in a limits.ts, where the manual finds it", () => {
+  assertEquals(
+    faults(({ path, text }) =>
+      path.endsWith("/limits.ts") ? [] : Array.from(text.matchAll(limitGroup))
+        .filter(([, comment, code]) =>
+          losesRecord.test(comment!.replaceAll("\n *", "")) &&
+          /^[^=]*= \d/.test(code!)
+        )
+        .map(([, , code]) => `declares ${code!.trim()}`)
     ),
     [],
   );

@@ -14,8 +14,10 @@ import {
   StageType,
 } from "../../proto/messages/router.ts";
 import { schema } from "../../proto/schema.ts";
-import { chainCharsMax } from "../limits.ts";
 import { type Form, writeForm } from "./write_form.ts";
+
+/** A printed chain of edges continues on a new line at this length. */
+const chainCharsMax = 76;
 
 type Mapping = Readonly<Record<string, Form>>;
 

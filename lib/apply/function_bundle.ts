@@ -20,13 +20,15 @@ import { unreadableType } from "../base/unreadable_type.ts";
 import { type Span, withLines } from "../records/pipeline/bundle_lines.ts";
 import {
   functionBundleBytesMax,
-  functionBundleMsMax,
   functionModuleBytesMax,
   functionPlainBytesMax,
 } from "../function/limits.ts";
 import { packagedDeno } from "./packaged_deno.ts";
 import { withResolvedPaths } from "./function_imports.ts";
 import { spansOf } from "./source_map.ts";
+
+/** Time of the bundler, with its downloads. After it, the pipeline is refused. */
+const functionBundleMsMax = 300_000;
 
 /** The first line of a bundle. It gives packages what they expect of Node.js. */
 const head = [

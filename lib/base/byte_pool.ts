@@ -5,13 +5,13 @@
  * Memory moves to a new ArrayBuffer when it returns to the pool. So a late reader finds an empty
  * view, never the bytes of another message.
  */
-import {
-  pooledBuffersMax,
-  pooledBytesMax,
-  pooledBytesMin,
-  pooledSlackShare,
-  spareSlackShare,
-} from "./limits.ts";
+import { pooledBytesMin, spareSlackShare } from "./limits.ts";
+
+/** Free buffers that are kept for reuse, and their bytes. Above this, the oldest are freed. */
+export const pooledBuffersMax = 64;
+export const pooledBytesMax = 4 * 1024 * 1024;
+/** A reused buffer is larger than its message by at most this share. */
+const pooledSlackShare = 0.25;
 
 /** Bytes that gRPC puts before a message: a flag for compression, and four with the length. */
 export const prefixBytes = 5;

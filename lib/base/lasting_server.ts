@@ -8,10 +8,13 @@
  */
 import type { RuntimeServer } from "./bounded_http.ts";
 import { messageOf } from "./errors.ts";
-import { failedServerMs, portLookMs } from "./limits.ts";
+import { portLookMs } from "./limits.ts";
 import type { Log } from "./log.ts";
 import { pause } from "./pause.ts";
 import { PortStatus } from "./port_outages.ts";
+
+/** An HTTP server whose port has failed still answers on its open connections for this time. */
+const failedServerMs = 300_000;
 
 /** One server of the runtime. */
 export interface ServerRun {

@@ -3,7 +3,9 @@
  * runtime takes more CPU time than most calls. So a long time gets such a timer only if it is still wanted a moment later.
  */
 import type { Clock } from "./clock.ts";
-import { lazyTimerMs } from "./limits.ts";
+
+/** A timeout of at least twice this time gets a timer of the runtime only after this time. */
+const lazyTimerMs = 1_000;
 
 type After = (ms: number, work: () => void) => () => void;
 

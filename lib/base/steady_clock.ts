@@ -5,7 +5,11 @@
  * It accepts a clock that was set back at once, because nothing expires from that.
  */
 import type { Clock } from "./clock.ts";
-import { clockJumpMs, clockTrustMs } from "./limits.ts";
+
+/** If the wall clock differs more than this from the monotonic one, it has jumped. */
+const clockJumpMs = 10_000;
+/** Time after a start, or after a jump of the wall clock, in which nothing expires. */
+export const clockTrustMs = 10 * 60_000;
 
 interface Jump {
   readonly offsetMs: number;

@@ -5,8 +5,10 @@
  */
 import { createZstdDecompress } from "node:zlib";
 import { messageOf } from "./errors.ts";
-import { zstdChunkBytes } from "./limits.ts";
 import { sameBytes } from "./same_bytes.ts";
+
+/** Bytes that the decoder of Zstandard yields at a time. */
+const zstdChunkBytes = 64 * 1024;
 
 interface Engine {
   /** After a write: the room that is left in the output, and the bytes that are left of the input. */

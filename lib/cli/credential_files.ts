@@ -7,10 +7,12 @@ import { pause } from "../base/pause.ts";
 import { log } from "../base/log.ts";
 import { onBeat } from "../base/scheduler.ts";
 import type { Renewal } from "../net/access/guard.ts";
-import { credentialCheckMs } from "../net/limits.ts";
 import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
+
+/** Time between two checks of the files with certificates and tokens. */
+const credentialCheckMs = 1_000;
 
 /** Reads the file that a setting names. */
 type Read = (key: string) => Promise<string>;

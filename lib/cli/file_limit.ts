@@ -1,8 +1,11 @@
 /** Raises the limit of open files in a compiled binary. `deno run` does that itself, but a binary keeps its shell's. */
 import { messageOf } from "../base/errors.ts";
-import { openFilesMax, openFilesMin } from "../base/limits.ts";
 import { log } from "../base/log.ts";
 import { processPermits } from "../base/permissions.ts";
+
+/** A binary raises its limit of open files up to the second number. It warns if the limit stays below the first. */
+const openFilesMin = 4_096;
+const openFilesMax = 1_048_576;
 
 interface Libc {
   readonly path: string;

@@ -4,22 +4,28 @@
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import {
-  beatMs,
-  cheapTrimBytes,
-  frugalSwingBytes,
-  heapLookMs,
-  heapSlackBytes,
-  heapTrimBytesMax,
-  heapTrimMs,
-  onceFrugalBytes,
-  onceUntrimmedBytes,
-  startTrimMs,
-  tightMemoryShare,
-} from "../base/limits.ts";
+import { beatMs, onceFrugalBytes } from "../base/limits.ts";
 import { memoryBounds } from "../base/memory_limit.ts";
 import { onBeat } from "../base/scheduler.ts";
 import { openMallocTrim } from "./malloc_trim.ts";
+
+/** Time between looks at the heap of the main thread, and the shortest time between two trims of `once`. */
+const heapLookMs = 1_000;
+export const heapTrimMs = 60_000;
+/** A heap that uses more waits longer in proportion, so that its trims take no larger share of the time. */
+const cheapTrimBytes = 48 * 1024 * 1024;
+/** A router loads the code of its pipelines after its first trim. A second trim can run within this time. */
+const startTrimMs = 5_000;
+/** A heap that has grown by this much since its last trim is trimmed again. */
+const heapSlackBytes = 12 * 1024 * 1024;
+/** `once` and `copy` trim nothing until they first have so much memory, unless their memory limit is near. */
+export const onceUntrimmedBytes = 270 * 1024 * 1024;
+/** After a trim that has freed less than this, the next one waits until memory is this much above `onceFrugalBytes`. */
+const frugalSwingBytes = 36 * 1024 * 1024;
+/** Above this share of the memory limit, a server checks its memory at each beat, and trims after each growth. */
+const tightMemoryShare = 0.7;
+/** A trim stops the thread for 2 ms for each MiB that is alive. So a heap that uses more than this is left to V8. */
+const heapTrimBytesMax = 128 * 1024 * 1024;
 
 export interface HeapSize {
   readonly heapTotal: number;

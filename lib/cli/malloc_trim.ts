@@ -2,8 +2,11 @@
  * Returns the free memory of glibc to the system. The buffers of batches leave holes between small allocations,
  * and glibc keeps their pages.
  */
-import { mallocDirectBytes, mallocSlackBytes } from "../base/limits.ts";
+import { mallocDirectBytes } from "../base/limits.ts";
 import { processPermits } from "../base/permissions.ts";
+
+/** A server that has grown by this much returns the free memory of glibc. */
+const mallocSlackBytes = 2 * 1024 * 1024;
 
 export interface MallocTrim extends Disposable {
   /** Trims if the process has grown, and then returns true. */

@@ -15,7 +15,6 @@ import { invalidArgument } from "../base/errors.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
 import { serviceHeartbeatMs } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
-import { producerWaitMs } from "../sidecar/limits.ts";
 import { sidecarHost } from "../sidecar/sidecar_host.ts";
 import type { PodService, SidecarOptions } from "../sidecar/sidecar_options.ts";
 import type { Configuration } from "./configuration.ts";
@@ -30,6 +29,9 @@ import {
 } from "./access_settings.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
 import type { Setting } from "./setting.ts";
+
+/** Time for which the command takes the last records of producers after SIGTERM. Then it drains. */
+const producerWaitMs = 10_000;
 
 const trait = /\+(?:exactly_once|(?:group:|version:|label:[^+@=]+=)[^+@]+)/;
 const service = new RegExp(

@@ -4,7 +4,11 @@
  * so that one bound holds for all Workers, and the router reports them without a call.
  */
 import { loneBatchShare } from "../base/memory_bounds.ts";
-import { backlogFreeBytes, backlogReserveShare } from "./limits.ts";
+
+/** Bytes that a source with a port may hold, even if other sources have all the room. Above them, senders must try again. */
+const backlogFreeBytes = 256 * 1024;
+/** Single larger requests of idle sources may exceed the bound of all ports by this share. */
+const backlogReserveShare = 0.5;
 
 /** The part of a backlog that crosses to a Worker. Each array has bytes, then records. */
 export interface BacklogCounts {

@@ -15,8 +15,12 @@ import type {
   Obstacle,
 } from "./move.ts";
 import type { StoredWait } from "../mirror/copy_report.ts";
-import { cutoverRoundsMax, cutoverVainRoundsMax } from "./limits.ts";
 import type { Activity } from "../mirror/verify/comparison.ts";
+
+/** Times that `cutover` compares the schemas and mends them. Then it fails with what still differs. */
+const cutoverRoundsMax = 8;
+/** `cutover` also gives up after this many rounds in which the target has refused every statement. */
+const cutoverVainRoundsMax = 2;
 
 export type News<Result = void> = AsyncGenerator<
   MessageInit<CutoverResponse>,

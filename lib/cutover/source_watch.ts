@@ -2,10 +2,14 @@
 import { Code, type ConveyorError, messageOf } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
 import type { Seal, Snapshot } from "./move.ts";
-import { cutoverQuietMs, cutoverQuietTries } from "./limits.ts";
 import { changedNames } from "./names.ts";
 import { listed } from "../mirror/name_list.ts";
 import type { News, Refusal, SchemaSides } from "./schema_rounds.ts";
+
+/** Time for which the source must get no write, before `cutover` begins the switch. */
+const cutoverQuietMs = 2_000;
+/** Such times that `cutover` tries, because a server can count a write late. Then it fails. */
+const cutoverQuietTries = 3;
 
 export interface WatchSides extends Pick<SchemaSides, "move" | "catchUp"> {
   readonly signal: AbortSignal;

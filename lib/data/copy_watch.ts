@@ -10,11 +10,13 @@
  */
 import type { Record } from "../../proto/messages/common.ts";
 import { sameBytes } from "../base/same_bytes.ts";
-import {
-  markedBufferBytes,
-  watchedBytesMax,
-  watchedReadsMin,
-} from "./limits.ts";
+
+/** A watch for copies looks for a change at this many reads of a payload, and at further reads up to `watchedBytesMax`. */
+const watchedReadsMin = 16;
+/** The sum of the payloads of those further reads. After it, a stage fails at a deep copy of a changed record. */
+const watchedBytesMax = 1024 * 1024;
+/** The buffer that the marked payloads of such watches share. A larger payload gets its own. */
+const markedBufferBytes = 8 * 1024;
 
 /** A mark is the number of its watch, the length of its payload, and this seal. No length in a message ends with the byte 0xff. */
 const seal = 0xc0_4e_e9_02_5e_a1_ed_ffn;

@@ -10,9 +10,11 @@
  */
 import { eachNumber } from "./json_reader.ts";
 import type { Holder } from "./json_scan.ts";
-import { comparedHoldersMax } from "./limits.ts";
 import { isPrint, isShort, scaleOf, significant } from "./number_text.ts";
 import { RoundedNumber, type Rounding } from "./rounded_number.ts";
+
+/** Places that are compared to find where a copied number comes from. With more, that is unknown. */
+const comparedHoldersMax = 64;
 
 /** A value that cannot be written as JSON without a loss. The message is the broken rule. */
 export class UnwritableValue extends TypeError {

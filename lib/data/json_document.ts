@@ -8,7 +8,9 @@ import { lastMembers } from "./json_members.ts";
 import { readJson } from "./json_reader.ts";
 import type { Holder, JsonSource } from "./json_scan.ts";
 import { writeJson } from "./json_writer.ts";
-import { keptDocumentBytesMax } from "./limits.ts";
+
+/** A document whose members are kept for copying. Those of a larger one are encoded again. */
+const keptDocumentBytesMax = 64 * 1024;
 
 /** The brackets in a list of tokens. */
 const arrayStart = Symbol("["),

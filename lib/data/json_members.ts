@@ -12,7 +12,9 @@ import {
   JsonParts,
   surplusBytes,
 } from "./json_scan.ts";
-import { slicedDocumentCharsMax } from "./limits.ts";
+
+/** A text that is cut from a document keeps the document in memory. So a longer one is parsed whole. */
+const slicedDocumentCharsMax = 2_048;
 
 /** What all documents of one layout have in common. */
 interface Template {

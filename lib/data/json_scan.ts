@@ -4,7 +4,10 @@
  * mark is refused.
  */
 import { ByteWriter } from "./byte_writer.ts";
-import { layoutDocumentBytesMax, layoutMissesMax } from "./limits.ts";
+import { layoutDocumentBytesMax } from "./limits.ts";
+
+/** After this many objects in a row without the expected layout, the layout of the last one is expected. */
+export const layoutMissesMax = 64;
 
 /** Bytes in two forms, as a BatchView and a ByteWriter have them. */
 export interface JsonSource {

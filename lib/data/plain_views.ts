@@ -18,7 +18,6 @@ import { ByteWriter } from "./byte_writer.ts";
 import { markAfter } from "./cell_marks.ts";
 import { hasCopiedParts, lostChange, markOf, unwatched } from "./copy_watch.ts";
 import { wireEventTime } from "./event_date.ts";
-import { outputBlockBytes } from "../base/limits.ts";
 import {
   defineField,
   fieldsOf,
@@ -28,6 +27,9 @@ import {
   ViewedRecord,
   ViewsLink,
 } from "./payload_views.ts";
+
+/** A block that the small JSON outputs of a transform service share until they are sent. */
+const outputBlockBytes = 16 * 1024;
 
 const encoder = new TextEncoder();
 const views = Symbol("views");

@@ -3,7 +3,12 @@ import { messageOf } from "../base/errors.ts";
 import { nextTurn } from "../base/pause.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { type Compression, DamagedFile } from "./format.ts";
-import { readChunkBytes, zstdFrameBytes, zstdStepBytes } from "./limits.ts";
+import { readChunkBytes } from "./limits.ts";
+
+/** Bytes that are compressed into one frame of zstd. Other work of the thread runs between frames. */
+const zstdFrameBytes = 16 * 1024 * 1024;
+/** Bytes of zstd that are unpacked at a time. After each step, a run knows how well its input is compressed. */
+const zstdStepBytes = 16 * 1024;
 
 /** The number of bytes that `compressionOf` needs. */
 export const magicBytes = 4;

@@ -22,15 +22,15 @@ import { zeroByteFault } from "./encoding.ts";
 import type { ReadOptions } from "./format.ts";
 import { repeatFault } from "./header_faults.ts";
 import { uniqueNames } from "./header_names.ts";
-import {
-  csvNameCharsMax,
-  csvRowLikeLinesMax,
-  csvSurplusFieldsMax,
-  lineBytesMax,
-} from "./limits.ts";
+import { csvNameCharsMax, lineBytesMax } from "./limits.ts";
 import { bytesIn, type Line, type LineParser, type Refuse } from "./line.ts";
 import type { OpenQuote, Position, RowOutput } from "./row.ts";
 import { trimmedStart } from "./white_space.ts";
+
+/** Fields beyond the header in a CSV row with an open quote. With more, that quote counts as stray. */
+const csvSurplusFieldsMax = 100;
+/** Lines of a CSV row that can look like rows themselves. With more, the row arrives with a warning. */
+const csvRowLikeLinesMax = 1_000;
 
 type Fields = Pick<CsvFields, "values" | "emptyTexts">;
 

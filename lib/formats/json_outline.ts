@@ -9,12 +9,12 @@
  * An input that is no single object has no members, and is not read any further.
  */
 import { decoderFor } from "../base/typed_text.ts";
-import {
-  jsonDepthMax,
-  outlineLinkCharsMax,
-  outlineMembersMax,
-  outlineValueCharsMax,
-} from "./limits.ts";
+import { jsonDepthMax, outlineMembersMax } from "./limits.ts";
+
+/** Characters of a name or a value in that outline. */
+const outlineValueCharsMax = 8_192;
+/** The same for a value that can have the link to a next page. No request can have so long a URL. */
+const outlineLinkCharsMax = 256 * 1024;
 
 /** Only an outline with `isNeeded` gets deeper. It shortens those paths. */
 const pathNamesMax = Math.sqrt(outlineMembersMax);

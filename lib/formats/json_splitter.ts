@@ -6,7 +6,10 @@
  * that is not indented deeper than the piece. Parts of a broken value do not become records.
  */
 import { quote } from "../base/errors.ts";
-import { jsonDepthMax, jsonNameUnitsMax } from "./limits.ts";
+import { jsonDepthMax } from "./limits.ts";
+
+/** Code units of a name that are compared with `records_at`. A longer name does not match. */
+const jsonNameUnitsMax = 1_024;
 
 /** Gets the pieces of the input. A piece that begins again before its end is dropped. */
 export interface Pieces {

@@ -5,16 +5,10 @@
 
 /** Bytes of a line, a CSV row or a JSON record. A longer one is unreadable, and is cut. */
 export const lineBytesMax = 8 * 1024 * 1024;
-/** Fields beyond the header in a CSV row with an open quote. With more, that quote counts as stray. */
-export const csvSurplusFieldsMax = 100;
-/** Lines of a CSV row that can look like rows themselves. With more, the row arrives with a warning. */
-export const csvRowLikeLinesMax = 1_000;
 /** Bytes after an open quote that stay in memory. If the quote is stray, earlier bytes are read again. */
 export const keptContentBytesMax = lineBytesMax;
 /** Lines at the start of a CSV file that tell a title from the name of one column. Later ones do not count. */
 export const csvTitleLines = 20;
-/** Rows at the start of a table that are compared with the sum of the rows above. A later total needs a label. */
-export const summedRowsMax = 250;
 /** Characters of a name in a CSV header, which each record repeats. A longer one is unreadable. */
 export const csvNameCharsMax = 1_024;
 /** Bytes of a file or an object that are split into records at a time. */
@@ -24,50 +18,27 @@ export const outputRows = 2_000;
 export const outputBytes = 512 * 1024;
 /** Bytes at the start of a file that `types: auto` and `infer` look at. A later cell of another type stays text. */
 export const typeSampleBytes = 512 * 1024;
-/** Different cells that show whether a column can have numbers or times. Otherwise it is text. */
-export const readingTrialCells = 100;
-/** Odd cells of a column that a warning offers as `nulls`. With more, it offers none. */
-export const strayNullsMax = 5;
 /** Columns of an input whose types `"*"` announces and infers. Each further cell decides by itself. */
 export const typedColumnsMax = 4_000;
-/** Levels of objects that `flatten` opens. */
-export const flatDepthMax = 32;
 /** Levels of brackets in the formats `json` and `jsonl`. A deeper value ends like one with broken syntax. */
 export const jsonDepthMax = 100_000;
-/** Code units of a name that are compared with `records_at`. A longer name does not match. */
-export const jsonNameUnitsMax = 1_024;
 /** Members outside of arrays that the outline of a JSON document lists. A larger one is no set of tables. */
 export const outlineMembersMax = 10_000;
-/** Characters of a name or a value in that outline. */
-export const outlineValueCharsMax = 8_192;
-/** The same for a value that can have the link to a next page. No request can have so long a URL. */
-export const outlineLinkCharsMax = 256 * 1024;
 /** Bytes at the start of a file that show whether it is binary. Later bytes cost only their row. */
 export const binarySampleBytes = 1_024;
 
 /** Levels of a value in Avro, Protobuf or JSON Schema, and of a schema. A deeper one is refused. */
 export const valueDepthMax = 100;
-/** Parts of a JSON Schema that describe one field. The types of further parts do not convert a CSV cell. */
-export const schemaAlternativesMax = 100;
 /** Bytes of the JSON of one Avro or Protobuf value. A larger value is unreadable. */
 export const decodedBytesMax = 16 * 1024 * 1024;
 /** Digits of a decimal, and its scale. A longer one is refused. */
 export const decimalDigitsMax = 1_000;
-/** Branches of unions that a record may miss, plus one for each of its bytes. Then it is refused. */
-export const unionMissesMax = 10_000;
 /** Bytes of the header or a block of an Avro file, packed and unpacked. A larger one is unreadable. */
 export const avroBlockBytesMax = 64 * 1024 * 1024;
 /** Rows of a block of an Avro file. A block with more is damaged. */
 export const avroBlockRowsMax = 16 * 1024 * 1024;
-/** Bytes of rows after which a writer of an Avro file begins the next block. */
-export const avroBlockBytes = 256 * 1024;
 /** Bytes that a reader of a binary file asks for at least. */
 export const binaryReadBytes = 1024 * 1024;
-
-/** The level of zstd. Higher levels cost much more CPU for a few percent. */
-export const zstdLevel = 1;
-/** Bytes that are compressed into one frame of zstd. Other work of the thread runs between frames. */
-export const zstdFrameBytes = 16 * 1024 * 1024;
 
 /** Bytes of the footer of a Parquet file, and its columns. A file with more is unreadable. */
 export const parquetFooterBytesMax = 32 * 1024 * 1024;
@@ -79,25 +50,13 @@ export const parquetPageValuesMax = 32 * 1024 * 1024;
 export const parquetHeldBytesMax = 1024 * 1024 * 1024;
 /** Bytes of one read from a Parquet file. More takes several reads. */
 export const parquetRangeBytes = 8 * 1024 * 1024;
-/** Bytes that all columns of a larger row group fetch ahead. */
-export const parquetWindowsBytes = 16 * 1024 * 1024;
 /** Rows, and their bytes, after which a writer begins the next page of each column. */
 export const parquetPageRows = 20_000;
 export const parquetPagesBytes = 4 * 1024 * 1024;
-/** Bytes of the buffers of columns that a writer keeps for its next file. More is freed. */
-export const parquetSpareBytesMax = 12 * 1024 * 1024;
-/** Bytes of small files, as stored and unpacked, after which a joined file begins the next row group. */
-export const parquetGroupBytes = 16 * 1024 * 1024;
-export const parquetGroupUnpackedBytes = 128 * 1024 * 1024;
 /** Fields of an inferred schema, at all levels. A further one makes its object a map, and is refused at the top. */
 export const inferredColumnsMax = 2_000;
 /** Levels of an inferred schema. A deeper value is JSON. */
 export const inferredDepthMax = 32;
-/** Names from which objects become a map if they lack most of them: names with digits, and any names. */
-export const mapIdNames = 10;
-export const mapRareNames = 100;
-/** Bytes of the rows of a Parquet file that get a wider schema at a time. */
-export const widenedRowsBytes = 4 * 1024 * 1024;
 /** Parts of a schema that a source describes to the sinks. Further parts are JSON. */
 export const describedPartsMax = 4_000;
 
@@ -116,20 +75,11 @@ export const workbookSharedBytesMax = 256 * 1024 * 1024;
 /** Sheets of a workbook, and its own formats of numbers. A workbook with more is unreadable. */
 export const workbookSheetsMax = 4_000;
 export const workbookFormatsMax = 4_000;
-/** Characters of a format of numbers that are read. Excel allows no more. */
-export const numberFormatCharsMax = 255;
 /** Rows and columns of a sheet. A sheet with more is damaged. Stored cursors count with the rows, so that number must never change. */
 export const sheetRowsMax = 2 ** 24;
 export const sheetColumnsMax = 16_384;
 /** Characters in the cells of a sheet. A sheet whose shared texts make more is unreadable. */
 export const sheetTextCharsMax = 2 ** 31;
-/** Ranges of merged cells that can be part of a header. Lower ones do not count. */
-export const sheetMergesMax = 2_000;
 
 /** Characters of a header that each unreadable row of its file carries. Without it, a correction must be JSON. */
 export const keptHeaderCharsMax = 16 * 1024;
-
-/** A Parquet file remembers the types of so many columns that only the files before it had. */
-export const goneColumnsMax = 100;
-/** Bytes of zstd that are unpacked at a time. After each step, a run knows how well its input is compressed. */
-export const zstdStepBytes = 16 * 1024;

@@ -4,9 +4,11 @@
  * because each guess can be wrong. A cell is its trimmed text, which is empty if it has no value.
  */
 import { arePeriods } from "./header_names.ts";
-import { summedRowsMax } from "./limits.ts";
 import type { RowOutput } from "./row.ts";
 import { type Advice, guess, ofSource } from "../base/problem.ts";
+
+/** Rows at the start of a table that are compared with the sum of the rows above. A later total needs a label. */
+export const summedRowsMax = 250;
 
 const dropIt = "is read as data: delete it, or drop it with a function";
 const messages = {

@@ -4,7 +4,10 @@ import { constants, zstdCompressSync } from "node:zlib";
 import { ZstdDecoder } from "../base/zstd_decoder.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { DamagedFile } from "./format.ts";
-import { parquetPagesBytes, readChunkBytes, zstdLevel } from "./limits.ts";
+import { parquetPagesBytes, readChunkBytes } from "./limits.ts";
+
+/** The level of zstd. Higher levels cost much more CPU for a few percent. */
+const zstdLevel = 1;
 
 /** One frame. `freeFrame` can follow. */
 export function zstdFrame(bytes: Uint8Array, hasChecksum = true): Uint8Array {

@@ -10,8 +10,10 @@ import {
   readAnswer,
 } from "../data/function_answer.ts";
 import type { FunctionProcess } from "./function_process.ts";
-import { functionSearchMsMax } from "./limits.ts";
 import { functionBatchBytesMax } from "./sandbox/limits.ts";
+
+/** The time limit of a call whose records run one by one after a crash. */
+const functionSearchMsMax = 3_000;
 
 /** Resolves with a process that has loaded the function. After a crash it is a new one. */
 type Running = () => Promise<FunctionProcess>;

@@ -2,13 +2,12 @@
 import { systemClock } from "../base/clock.ts";
 import { type Log, log } from "../base/log.ts";
 import { pause } from "../base/pause.ts";
-import {
-  functionLineCharsMax,
-  functionLinesPerSecondMax,
-  hintNamesMax,
-} from "./limits.ts";
+import { functionLineCharsMax, functionLinesPerSecondMax } from "./limits.ts";
 import type { Effect } from "../records/pipeline/types.ts";
 import { effectStart, hintStart } from "./sandbox/protocol.ts";
+
+/** The hints of one function. */
+const hintNamesMax = 10;
 
 /** V8 prints this before it ends a process. The stack trace behind it does not help a user. */
 const fullHeap = /^<--- Last few GCs --->|^# Fatal (JavaScript|process out of)/;

@@ -13,7 +13,6 @@ import { thisSystem } from "../base/platform.ts";
 import { childVariables, denoAdvice, unusableFolder } from "../base/systems.ts";
 import { functionMemoryMib } from "../records/limits.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
-import { functionSilenceMsMax } from "./limits.ts";
 import {
   functionLoadTimeoutMs,
   functionResultBytesMax,
@@ -28,6 +27,9 @@ import {
 } from "./sandbox/protocol.ts";
 import { watchProgram, workerProgram } from "./sandbox_bundle.ts";
 import { zoneWarning } from "./zone_warning.ts";
+
+/** A function's process that has not answered this long after its timeout is killed. */
+const functionSilenceMsMax = 30_000;
 
 const warnOfZone = zoneWarning(thisSystem, log);
 

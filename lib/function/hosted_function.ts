@@ -25,13 +25,16 @@ import type {
   TransformPort,
 } from "../records/flow/ports.ts";
 import type { Effect, FunctionSettings } from "../records/pipeline/types.ts";
-import { functionIdleMsMax, functionProcessesMax } from "./limits.ts";
+import { functionIdleMsMax } from "./limits.ts";
 import { FunctionConsole } from "./function_console.ts";
 import { FunctionProcess } from "./function_process.ts";
 import type { NetworkSetup } from "./network_protocol.ts";
 import type { FunctionSecrets } from "./sandbox/protocol.ts";
 import { runOneByOne } from "./crash_search.ts";
 import { callOrder } from "./call_order.ts";
+
+/** Processes of one function, if the machine has that many cores. Further lanes share them. */
+const functionProcessesMax = 8;
 
 const restarts = resolveRetryPolicy();
 

@@ -8,7 +8,6 @@ import { malformedAnswer } from "../data/function_answer.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import type { FunctionConsole } from "./function_console.ts";
 import { type Crash, FunctionProcess } from "./function_process.ts";
-import { functionRequestsMsMax } from "./limits.ts";
 import { networkProgram } from "./network_bundle.ts";
 import type {
   NetworkSetup,
@@ -19,6 +18,9 @@ import type {
 } from "./network_protocol.ts";
 import { callOrder } from "./call_order.ts";
 import { systemClock } from "../base/clock.ts";
+
+/** Time of one call of a function with requests. After it, the process is killed. */
+const functionRequestsMsMax = 3_600_000;
 
 /** The runtime needs these to reach servers as the router does. The function cannot read them. */
 const variables = [

@@ -38,7 +38,9 @@ import {
   HostedFunction,
   ownGrants,
 } from "./hosted_function.ts";
-import { trialWaitMs } from "./limits.ts";
+
+/** A trial fails if a stage has trouble, and has finished no record for this time. */
+const trialWaitMs = 10_000;
 
 const { processBatch } = transformService.methods;
 const { writeBatch } = sinkService.methods;

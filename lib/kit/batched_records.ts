@@ -7,7 +7,9 @@ import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { systemClock } from "../base/clock.ts";
 import { pullBatchBytes } from "../records/limits.ts";
-import { pullCollectMs } from "./limits.ts";
+
+/** Time for which a batch collects the records of a source that waits only briefly between them. Then it is sent. */
+const pullCollectMs = 10;
 
 /** One record, or several. An empty array shows the router that the source works. */
 export type Yielded<R = MessageInit<Record>> = R | R[];

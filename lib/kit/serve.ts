@@ -31,7 +31,7 @@ import { RpcServer } from "../net/rpc/server.ts";
 import type { RpcServerOptions } from "../net/rpc/server_options.ts";
 import { defaultAddress, requireReachable } from "./default_address.ts";
 import { drainable } from "./drainable.ts";
-import { closeGraceMs, finishGraceMs, recordsAtOnceMax } from "./limits.ts";
+import { recordsAtOnceMax } from "./limits.ts";
 import { OwnCalls } from "./own_calls.ts";
 import { orderOption, type RecordOrder } from "./record_order.ts";
 import {
@@ -45,6 +45,11 @@ import {
   type ValidTokens,
 } from "./required_token.ts";
 import { RunningWork } from "./running_work.ts";
+
+/** Time after the drain timeout in which `close()` still waits for cancelled functions and the router. */
+const closeGraceMs = 500;
+/** Further time in which `finished` waits for functions that ignore their signal. Then it logs a warning. */
+const finishGraceMs = 5_000;
 
 /** Options of every service. */
 export interface ConnectorOptions extends RpcServerOptions {

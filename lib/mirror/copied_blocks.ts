@@ -12,12 +12,13 @@
 import { BatchView } from "../data/batch_view.ts";
 import { changeEntry } from "../data/table_change.ts";
 import type { MirrorEngine, RowPlace } from "./engine.ts";
-import {
-  mirrorLastLineRowsMin,
-  mirrorLineBytesMin,
-  mirrorLineRowsMin,
-} from "./limits.ts";
 import type { TableWriter } from "./target.ts";
+
+/** Rows, or bytes, of a table's blocks from which a mirror writes them as lines. Fewer share the commit of other records. */
+const mirrorLineRowsMin = 2_500;
+const mirrorLineBytesMin = 512 * 1024;
+/** The same for the rows that end a batch, which need a commit anyway. */
+const mirrorLastLineRowsMin = 200;
 
 type Write = MirrorEngine["write"];
 

@@ -5,14 +5,14 @@
 import { inTime, pause } from "../base/pause.ts";
 import type { StageContext, TableName } from "../connector/contract.ts";
 import { digest } from "../connector/digest.ts";
-import {
-  mirrorGapWaitMs,
-  mirrorMarksMax,
-  mirrorMarksPerSave,
-  mirrorRememberMs,
-} from "./limits.ts";
+import { mirrorMarksMax, mirrorRememberMs } from "./limits.ts";
 import { mirrorStop, tableLabel } from "./stops.ts";
 import { shellWord } from "../base/option_words.ts";
+
+/** With more tables than this, a mirror waits longer before it stores its position, in proportion. */
+const mirrorMarksPerSave = 100;
+/** A write of a mirror waits this long for the acceptance of its gap. Then the stage stops, and tries again. */
+const mirrorGapWaitMs = 500;
 
 /** The name of the history in the memory of its stage. */
 export const historyName = "history";

@@ -7,9 +7,12 @@ import { pause } from "../base/pause.ts";
 import type { StageContext } from "../connector/contract.ts";
 import type { SourceTable } from "../data/table_change.ts";
 import { type StoredWait, waitsName } from "./copy_report.ts";
-import { mirrorRetryFirstMs, mirrorRetryMsMax } from "./limits.ts";
 import { idOf } from "./migrations/descriptions.ts";
 import { tableLabel } from "./stops.ts";
+
+/** The first pause and the longest one before a mirror tries a table again that waits. */
+const mirrorRetryFirstMs = 1_000;
+const mirrorRetryMsMax = 30_000;
 
 export class Waits {
   readonly #stage: StageContext;

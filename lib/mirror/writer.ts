@@ -12,7 +12,6 @@ import { withBlocks } from "./copied_blocks.ts";
 import { MirrorEngine } from "./engine.ts";
 import { History } from "./history.ts";
 import { LaneFailure } from "./lanes.ts";
-import { mirrorInTurnMs } from "./limits.ts";
 import type { MirrorOptions } from "./options.ts";
 import { MirrorSession } from "./session.ts";
 import { mirrorStop, Overtaken, TableWait } from "./stops.ts";
@@ -20,6 +19,9 @@ import type { MirrorTarget } from "./target.ts";
 import { TargetLead } from "./target_lead.ts";
 import { Waits } from "./waits.ts";
 import { WholeTransactions } from "./whole/whole_transactions.ts";
+
+/** After an error among tables that it writes at the same time, a mirror writes one table at a time for this long. */
+const mirrorInTurnMs = 60_000;
 
 /** The engine of one connection, or what stands before it. */
 type Engine = Pick<MirrorEngine, "session" | "target" | "write">;

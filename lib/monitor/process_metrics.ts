@@ -2,9 +2,13 @@
 import manifest from "../../deno.json" with { type: "json" };
 import type { Clock } from "../base/clock.ts";
 import { onBeat, type Scheduler } from "../base/scheduler.ts";
-import { loopLagKeptMs, loopLagProbeMs } from "./limits.ts";
 import { processUse } from "./process_usage.ts";
 import { type Metric, single } from "./sample.ts";
+
+/** Time between checks of the event loop's delay. */
+export const loopLagProbeMs = 400;
+/** Time for which a delay of the event loop is reported. It is the default interval of Prometheus. */
+const loopLagKeptMs = 60_000;
 
 /** Measures the process until it is closed. */
 export class ProcessMetrics {

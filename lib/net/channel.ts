@@ -17,7 +17,6 @@ import { systemRandom } from "../base/random.ts";
 import { systemClock } from "../base/clock.ts";
 import type { Problem } from "../base/problem.ts";
 import { clientSessionsEnded } from "./runtime/ending_sessions.ts";
-import { refusalsMax, sessionEndTimeoutMs } from "./limits.ts";
 import { warnAboutRelease } from "./runtime/deno_release.ts";
 import { isRefused, metadataToGrpc } from "./runtime/status.ts";
 import type { MessageInit } from "../../proto/codec.ts";
@@ -41,6 +40,11 @@ import type {
   StreamOptions,
   Transport,
 } from "./transport.ts";
+
+/** How often a call is sent again at once because its server refused it unread. */
+const refusalsMax = 10;
+/** Time that a closing client waits for its connection to end. */
+const sessionEndTimeoutMs = 100;
 
 export class Channel implements Transport {
   readonly #address: Address;

@@ -11,11 +11,14 @@ import {
   type ConveyorError,
   UnansweredError,
 } from "../base/errors.ts";
-import { answerMomentMs, servicePingTimeoutMs } from "./limits.ts";
+import { servicePingTimeoutMs } from "./limits.ts";
 import { grpc } from "./runtime/grpc.ts";
 import type { Address } from "./address.ts";
 import { callUnary } from "./call.ts";
 import type { ResolvedConnectOptions } from "./resolved_options.ts";
+
+/** Time for a server to answer after a call timed out. Then a second connection is opened. */
+const answerMomentMs = 200;
 
 /**
  * No server has this method, so any answer to it proves that the connection works. HTTP/2 pings are

@@ -1,7 +1,10 @@
 /** Logs warnings that clients or records cause, without repeats, so that they cannot fill the log. */
 import { type Clock, systemClock } from "../base/clock.ts";
 import { type Log, log } from "../base/log.ts";
-import { warningsMax, warningsPeriodMs } from "./limits.ts";
+
+/** Different warnings about refused clients in one period. Further ones are not logged. */
+export const warningsMax = 100;
+export const warningsPeriodMs = 60_000;
 
 export class RareWarnings {
   readonly #clock: Clock;

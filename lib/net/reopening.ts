@@ -15,8 +15,11 @@ import { pause } from "../base/pause.ts";
 import { type Random, systemRandom } from "../base/random.ts";
 import { backoffMs, isTransient } from "../base/retry.ts";
 import { resolveRetryPolicy } from "../base/retry_option.ts";
-import { streamFailuresUnsaid, streamWorkedMs } from "./limits.ts";
+import { streamWorkedMs } from "./limits.ts";
 import type { CallOptions } from "./transport.ts";
+
+/** Streams that fail in a row before that is reported. A restart of the peer usually ends earlier. */
+const streamFailuresUnsaid = 4;
 
 /**
  * True if the transport or a proxy ended the call, and not the peer. A proxy that denies the call or

@@ -15,7 +15,6 @@ import {
   callTimeoutMs,
   connectTimeoutMs,
   messageBytesMax,
-  nameLookupMs,
   reconnectBackoffMs,
   reconnectBackoffMsMax,
   servicePingMs,
@@ -42,6 +41,9 @@ import {
   type ConnectOptions,
   refuseUnknownConnectOptions,
 } from "./channel_options.ts";
+
+/** Shortest time between two DNS lookups of an unreachable server. */
+const nameLookupMs = 1_000;
 
 /** Connection options with defaults filled in, and the arguments for grpc-js. */
 export interface ResolvedConnectOptions {

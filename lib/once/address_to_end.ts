@@ -31,7 +31,13 @@ import { PullAttempt, type PullSignals } from "../records/pull/pull_attempt.ts";
 import type { AddressedSource } from "../records/pull/service_pulls.ts";
 import type { PullChannels } from "../records/pull/source_pull.ts";
 import type { StartedRecords } from "../router/start_records.ts";
-import { onceCommitMs, quietStreamMs, silentStreamMsMin } from "./limits.ts";
+
+/** Time between two commits of the offsets of a source with an address. A kill repeats the records of this time. */
+const onceCommitMs = 1_000;
+/** Silence after which a stream that has brought new records is replaced by the next one. */
+export const quietStreamMs = 1_000;
+/** A stream without new records may be silent for the time of `--wait`, and at least this long. */
+export const silentStreamMsMin = 5_000;
 
 const { pullRecords } = sourceService.methods;
 const getWatermark = rawMethod(sourceService.methods.getWatermark);

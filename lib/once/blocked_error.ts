@@ -6,7 +6,9 @@ import {
   type BlockedStage,
   blockedText,
 } from "../records/flow/front/blocked_wait.ts";
-import { shownPayloadBytes } from "./limits.ts";
+
+/** `once` shows this much of the payload of a blocked record. */
+const shownPayloadBytes = 300;
 
 export function blockedError(blocked: BlockedStage): ConveyorError {
   const { stageId: stage, record } = blocked;

@@ -1,6 +1,8 @@
 /** The Workers of a router without ports. */
-import { busyWorkerYoungMib } from "../hosting/worker/limits.ts";
 import { ConnectorWorkers } from "../hosting/stages/connector_workers.ts";
+
+/** The young generation of a Worker's heap for `once`, whose few Workers are always busy. It saves CPU time. Twice as much would cost 35 MiB. */
+const busyWorkerYoungMib = 12;
 
 /** They may dial all that the user may. */
 export function localWorkers(): ConnectorWorkers {

@@ -21,12 +21,7 @@ import { copyReports } from "../hosting/stages/copy_reports.ts";
 import { openGaps } from "../hosting/stages/open_gaps.ts";
 import { usefulRecords } from "../hosting/stages/useful_bytes.ts";
 import { blockedError } from "./blocked_error.ts";
-import {
-  blockedWaitMs,
-  lastingTroubleMs,
-  onceLookMs,
-  onceQuickLookMs,
-} from "./limits.ts";
+import { lastingTroubleMs, onceQuickLookMs } from "./limits.ts";
 import { AddressToEnd } from "./address_to_end.ts";
 import type { IterableSource } from "./iterable_source.ts";
 import type { LocalRouter } from "./local_router.ts";
@@ -38,6 +33,11 @@ import {
   requireNoWaits,
   retryWaitingTables,
 } from "./waiting_tables.ts";
+
+/** Time between the looks of `once` at its progress and its troubles. */
+const onceLookMs = 100;
+/** Unless `--wait` is given, `once` gives up at a record that has failed for this time. */
+export const blockedWaitMs = 10_000;
 
 export interface OnceCounts {
   readonly read: number;

@@ -5,7 +5,10 @@
  *
  * A sink settles 50 of 1,000 records at 10 s, at 20 s and at 30 s. That is 5 a second. At 34 s, 166 s are left.
  */
-import { paceKnownMs, paceWindowMs } from "./limits.ts";
+import { paceKnownMs } from "./limits.ts";
+
+/** The time left follows from the pace of at most this time. */
+const paceWindowMs = 300_000;
 
 export interface Forecast {
   readonly perSecond: number;

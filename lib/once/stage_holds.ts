@@ -12,7 +12,15 @@ import type { StageReport } from "../records/flow/front/flow_report.ts";
 import { reachable } from "../records/pipeline/graph.ts";
 import { targetsOf } from "../records/pipeline/route.ts";
 import type { CompiledStage } from "../records/pipeline/types.ts";
-import { paceKnownMs, stopBacklogMs, workAheadMs } from "./limits.ts";
+import { paceKnownMs } from "./limits.ts";
+
+/**
+ * With a data directory, a stage waits when it is this much work ahead of a slower stage, unless that stage needs more
+ * records for its next calls. A kill repeats that work.
+ */
+const workAheadMs = 3_000;
+/** After a signal, a stage with more work than this finishes only its calls in flight. */
+const stopBacklogMs = 7_000;
 
 export type Load = Pick<StageReport, "processed" | "buffered" | "avgLatencyMs">;
 export type HoldableStage = Pick<

@@ -4,8 +4,10 @@ import { Code, hasCode } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { pause } from "../base/pause.ts";
 import { codeName } from "../records/flow/failure.ts";
-import { targetQuestionPauseMs } from "./limits.ts";
 import { errorOf, interrupted, type OnceOptions } from "./once_run.ts";
+
+/** Pause before `once` asks a server that was away again whether its target has data. */
+const targetQuestionPauseMs = 500;
 
 export type Patience = Pick<OnceOptions, "waitMs" | "signal">;
 

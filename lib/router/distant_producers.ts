@@ -30,7 +30,9 @@ import {
   type ClusterProducers,
   dataPlaneService,
 } from "./handlers/data_plane_handler.ts";
-import { producersAskTimeoutMs } from "./limits.ts";
+
+/** Time for another router to report a producer. Longer than a ping may take. */
+const producersAskTimeoutMs = 2_500;
 
 const { request, response } = pushService.methods.requestCredits;
 const heldRequest = sidecarDataService.methods.getHeldPartitions.request;

@@ -14,7 +14,7 @@ import type { Member } from "../metadata/consensus/members.ts";
 import type { StateEvent } from "../metadata/state/types.ts";
 import type { Metadata } from "../metadata/consensus/metadata.ts";
 import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
-import { joinRetryMs, waitingWordMs } from "./limits.ts";
+import { waitingWordMs } from "./limits.ts";
 import { type Log, log } from "../base/log.ts";
 import {
   type ClusterNode,
@@ -24,6 +24,9 @@ import { storedIdentity } from "../metadata/store/stored_identity.ts";
 import type { FirstSnapshot, NodeIdentity } from "../metadata/store/store.ts";
 import type { FirstMember } from "./first_members.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
+
+/** Time between a node's requests for its vote. */
+const joinRetryMs = 200;
 
 /** The identity with which a node opens its store. */
 export interface Membership {

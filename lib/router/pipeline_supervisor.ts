@@ -16,11 +16,14 @@ import { storedPlan } from "../plan/stored_plan.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
 import { warnOfDisabled } from "../hosting/stages/hosted_lifecycle.ts";
-import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
+import { offsetLookupTimeoutMs } from "./limits.ts";
 import {
   changedRegistrations,
   changedServiceNames,
 } from "../metadata/state/changed_services.ts";
+
+/** Time to prepare pipelines before other work gets its turn. */
+export const pipelinesSliceMs = 5;
 
 export interface PipelinesPort extends
   Pick<

@@ -11,13 +11,15 @@ import {
   hashOfNames,
   sourceLineage,
 } from "../records/flow/lineage.ts";
-import { lookupPathsMax } from "../records/limits.ts";
 import {
   isCallable,
   isSelected,
   routerListings,
 } from "../metadata/state/listings.ts";
 import type { State } from "../metadata/state/state.ts";
+
+/** Ways through lookups that are tried for a dead letter without its source's record. Beyond them, it is refused. */
+const lookupPathsMax = 1_000;
 
 export type ReplayState = Pick<
   State,

@@ -20,7 +20,6 @@ import {
   dashboardLinks,
   type ServedDashboard,
 } from "./handlers/dashboard_links.ts";
-import { dismissAgainMs, leaderlessTimeoutsMax } from "./limits.ts";
 import type { RouterAddresses } from "./router_addresses.ts";
 import type { RouterParts } from "./router_parts.ts";
 import {
@@ -55,6 +54,11 @@ import { startServices } from "./start_services.ts";
 import { StartedParts } from "./started_parts.ts";
 import { invalidPipelines } from "./problems/process_finders.ts";
 import { followRenames } from "./follow_renames.ts";
+
+/** Election timeouts without a leader. Then the router is not ready. */
+const leaderlessTimeoutsMax = 2;
+/** Pause after which a stopping router asks its new clients to connect elsewhere. */
+const dismissAgainMs = 250;
 
 /** A running router. */
 export class RunningRouter {

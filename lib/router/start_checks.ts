@@ -14,16 +14,18 @@ import { isNamedFor, placingOf } from "../plan/placement.ts";
 import type { Plan } from "../plan/plan.ts";
 import { hostedPlans, storedPlan } from "../plan/stored_plan.ts";
 import { requireGranted } from "../hosting/stages/default_grants.ts";
-import {
-  closedPortWaitMs,
-  startFaultLookMs,
-  startLookMs,
-  startSettleMs,
-} from "./limits.ts";
 import { lackOf } from "../hosting/placement/stage_needs.ts";
 import type { Readiness } from "./readiness.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import type { StartedRecords } from "./start_records.ts";
+
+/** Pause between two checks of a starting router, and the pause after a check that has found a fault. */
+const startLookMs = 20;
+const startFaultLookMs = 500;
+/** Time for which `start` waits until the ports of sources are open. Then it resolves, and the router is ready later. */
+const startSettleMs = 5_000;
+/** Time for which a closed port of a source keeps a starting router from being ready, without `requireStages`. */
+const closedPortWaitMs = 30_000;
 
 interface Obstacle {
   readonly reason: string;

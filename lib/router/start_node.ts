@@ -9,7 +9,6 @@ import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
 import { PeerGate } from "../metadata/consensus/peer_gate.ts";
 import type { RaftPeer } from "../metadata/consensus/raft_peer.ts";
 import { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
-import { peerDeadElections } from "../metadata/limits.ts";
 import { State } from "../metadata/state/state.ts";
 import type { StateEvent } from "../metadata/state/types.ts";
 import { KnownPeers } from "../metadata/store/known_peers.ts";
@@ -21,6 +20,12 @@ import type { Membership } from "./membership.ts";
 import { OtherHistories } from "./recovery/other_histories.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import type { StartedParts } from "./started_parts.ts";
+
+/**
+ * Time for a peer of a router to answer a ping, in election timeouts. The election timeout finds a silent leader. With a shorter time, a
+ * busy machine closes sound streams, and each closed stream to the leader starts an election.
+ */
+const peerDeadElections = 4;
 
 export interface NodeParts {
   readonly store: RaftStore;

@@ -27,10 +27,15 @@ import {
 } from "../records/pipeline/pipeline.ts";
 import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
 import type { CompiledStage } from "../records/pipeline/types.ts";
-import { disabledPipelinesKeptMax } from "./limits.ts";
 import type { NameFacts } from "../net/access/reach.ts";
 import { factsOfPod } from "./pod_facts.ts";
 import type { RoutingTable } from "./routing_table.ts";
+
+/**
+ * Disabled pipelines for which a sidecar still takes relayed records. With more, the oldest is
+ * removed.
+ */
+const disabledPipelinesKeptMax = 1_000;
 
 /** The parts of the flow that run pipelines. */
 export type PipelineRunner = Pick<

@@ -28,7 +28,11 @@ import type { ChannelPool } from "../net/channel_pool.ts";
 import type { SidecarState } from "./cluster_assignments.ts";
 import { addressName, discover, type DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";
-import { recheckMs, uselessPortLooksMax } from "./limits.ts";
+
+/** Longest series of searches for which a port without a useful service is skipped. */
+const uselessPortLooksMax = 32;
+/** Time between health checks while a service of the pod is unhealthy. Otherwise each heartbeat has one. */
+const recheckMs = 250;
 
 export interface LocalServicesParts {
   readonly configured: readonly KnownService[];

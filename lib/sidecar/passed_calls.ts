@@ -28,8 +28,10 @@ import { attemptTimeoutMsMax } from "../records/limits.ts";
 import { passedError } from "../router/replicas/passed_call.ts";
 import type { ReplicaChannels } from "../router/replicas/replica_directory.ts";
 import { isCalled } from "./known_service.ts";
-import { passedCallsLookMs } from "./limits.ts";
 import type { LocalServices } from "./local_services.ts";
+
+/** Time between two looks of a stopping sidecar at the calls that it has passed. */
+const passedCallsLookMs = 20;
 
 const methods: ReadonlyMap<string, BytesMethod> = new Map([
   transformService.methods.processBatch,

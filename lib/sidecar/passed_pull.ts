@@ -23,8 +23,10 @@ import type {
   PullSession,
 } from "../records/pull/pull_attempt.ts";
 import { isWaitingReason } from "../router/handlers/waiting_source.ts";
-import { passedPullBytesMax } from "./limits.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
+
+/** Bytes of a pulled source that wait for the acks of a router. Then the sidecar stops reading. */
+const passedPullBytesMax = 16 * 1024 * 1024;
 
 type Rejections = Pick<Flow["counters"], "rejected" | "neverTaken">;
 

@@ -8,9 +8,14 @@ import { log } from "../base/log.ts";
 import { pause } from "../base/pause.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import { stopping } from "../records/flow/failure.ts";
-import { producerQuietMs, producersKeptMax, restLookMs } from "./limits.ts";
+import { restLookMs } from "./limits.ts";
 import { ProducerStream } from "./producer_stream.ts";
 import type { SourcePlaces } from "./source_places.ts";
+
+/** That wait ends early if the producers have gone, and none has come for this time. */
+const producerQuietMs = 2_000;
+/** Connections of producers that a sidecar waits for between their streams. The oldest ones are forgotten. */
+const producersKeptMax = 64;
 
 export class PodProducers {
   readonly #places: SourcePlaces;

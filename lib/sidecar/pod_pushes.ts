@@ -26,13 +26,17 @@ import {
   SourceHandler,
 } from "../router/handlers/source_handler.ts";
 import { AdvancedCredit } from "./advanced_credit.ts";
-import { advancedCreditMs, advancedCreditRecords } from "./limits.ts";
 import type { PassedEvents } from "./passed_events.ts";
 import type { PodProducers } from "./pod_producers.ts";
 import type { ProducerStream } from "./producer_stream.ts";
 import type { RouterPass } from "./router_pass.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";
 import type { SourcePlaces } from "./source_places.ts";
+
+/** Credit of a stream that has not named its source yet. More follows after its first record. */
+const advancedCreditRecords = 2_000;
+/** That credit outlasts every stream. */
+const advancedCreditMs = 100 * 365 * 86_400_000;
 
 const { pushRecords, requestCredits } = pushService.methods;
 const routerPush = rawMethod(pushRecords);

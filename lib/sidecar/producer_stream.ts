@@ -2,13 +2,15 @@
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import { beyondLimitsKey } from "../base/metadata_keys.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
-import { streamSourcesMax } from "./limits.ts";
 import type {
   AnswerAge,
   Place,
   PlaceUser,
   SourcePlaces,
 } from "./source_places.ts";
+
+/** Sources of one push stream in the flow of a sidecar. With more, the stream ends, or goes to a router. */
+const streamSourcesMax = 1_000;
 
 type Next = IteratorResult<Uint8Array, void>;
 

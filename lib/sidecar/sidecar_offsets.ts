@@ -11,8 +11,11 @@ import type {
 } from "../records/flow/ports.ts";
 import { messageOf } from "../base/errors.ts";
 import { offsetLookupTimeoutMs } from "../router/limits.ts";
-import { sidecarCommitsAtOnce, sidecarSourcesKeptMax } from "./limits.ts";
+import { sidecarSourcesKeptMax } from "./limits.ts";
 import { log } from "../base/log.ts";
+
+/** Offsets that a sidecar commits at the same time. More follow later. */
+export const sidecarCommitsAtOnce = 64;
 
 export type OffsetsClient = Pick<
   CheckpointClient,

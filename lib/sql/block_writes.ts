@@ -21,14 +21,17 @@ import type { SessionCall } from "../connector/connection/session_writer.ts";
 import { columnsFor } from "./block_columns.ts";
 import type { FieldWarnings } from "./field_warnings.ts";
 import { OutOfTime } from "./halves.ts";
-import {
-  blockPauseRowsMax,
-  blockStepBytesMax,
-  blockStepBytesMin,
-  declaringRowsMax,
-} from "./limits.ts";
 import type { Column, StoredColumn, Table } from "./table.ts";
 import type { TableKeeper } from "./table_keeper.ts";
+
+/** Bytes of the lines of blocks that a sink writes at a time. More go into its next transactions. */
+const blockStepBytesMax = 8 * 1024 * 1024;
+/** Bytes of lines from which a sink begins to write blocks as they are. Fewer go as records, which need fewer round trips. */
+export const blockStepBytesMin = 256 * 1024;
+/** Rows that go as records to create a table whose types are declared. The others go as lines. */
+export const declaringRowsMax = 100;
+/** Rows that go as records after a database has refused lines. The number doubles with each refusal, up to this. */
+const blockPauseRowsMax = 1_000_000;
 
 export interface Lines<C extends StoredColumn> {
   readonly table: Table<C>;

@@ -11,7 +11,7 @@ import {
   type Numbers,
   type TimeType,
 } from "./data_type.ts";
-import { bigDigitsMax, bigScaleMax, certainHexChars } from "./limits.ts";
+import { certainHexChars } from "./limits.ts";
 import {
   isFloatText,
   isInRange,
@@ -22,6 +22,10 @@ import {
 } from "./number_text.ts";
 import { otherForms } from "./postgres_types.ts";
 import { timeIn } from "./time_text.ts";
+
+/** Digits before and after the point of a decimal without a precision, as in PostgreSQL. A longer number is text. */
+const bigDigitsMax = 131_072;
+const bigScaleMax = 16_383;
 
 const quote = 0x22;
 

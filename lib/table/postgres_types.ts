@@ -13,7 +13,9 @@ import {
   innermost,
   type TimeType,
 } from "./data_type.ts";
-import { numericPrecisionMax } from "./limits.ts";
+
+/** Digits of a `numeric` with a precision in PostgreSQL. A decimal with more gets a column without one. */
+const numericPrecisionMax = 1_000;
 
 /** Each type has its id in the catalog. */
 const builtIn: readonly (readonly [name: string, id: number, DataType])[] = [

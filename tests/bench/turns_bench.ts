@@ -7,7 +7,7 @@ import { serverV8Flags } from "../../lib/cli/v8_flags.ts";
 import { assert } from "@std/assert";
 import { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { requestsKeptMax } from "../../lib/metadata/limits.ts";
+import { requestsKeptMax } from "../../lib/metadata/consensus/request_table.ts";
 import { chainOf, on } from "../fixtures/routers/chains.ts";
 import { Pods } from "../fixtures/routers/pods.ts";
 import type { RouterNode } from "../fixtures/routers/router_cluster.ts";

@@ -1,7 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { AckWaits } from "../../clients/ack_waits.ts";
-import { pushWindowBytes } from "../../clients/limits.ts";
-import { PushWindow } from "../../clients/push_window.ts";
+import { PushWindow, pushWindowBytes } from "../../clients/push_window.ts";
 
 Deno.test("PushWindow waits at its records, and at its bytes", async () => {
   const cases = [[500, 1, 40], [1, pushWindowBytes / 32, 32], [

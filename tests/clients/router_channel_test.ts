@@ -3,8 +3,7 @@
  * this file has no leak checks, like channel_reconnect_test.ts.
  */
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import { routersMax } from "../../clients/limits.ts";
-import { RouterChannel } from "../../clients/router_channel.ts";
+import { RouterChannel, routersMax } from "../../clients/router_channel.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { requestIdKey } from "../../lib/base/metadata_keys.ts";
 import { notLeader } from "../../lib/metadata/consensus/not_leader.ts";

@@ -17,7 +17,8 @@ import {
 } from "../../proto/messages/sidecar.ts";
 import { serviceOf } from "../../proto/service.ts";
 import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { creditRequestMs, sharedBatchBytes } from "../../clients/limits.ts";
+import { creditRequestMs } from "../../clients/push_stream.ts";
+import { sharedBatchBytes } from "../../clients/push_ledger.ts";
 import { outcomesIn } from "../../clients/push_error.ts";
 
 const router = serviceOf<SourceRouterMethods>("conveyor.source.SourceRouter");

@@ -1,6 +1,10 @@
 import { assertEquals } from "@std/assert";
-import { quotaHoldStreams, recordResetsMax } from "../../clients/limits.ts";
-import { StreamQuota, type StreamSummary } from "../../clients/stream_quota.ts";
+import {
+  quotaHoldStreams,
+  recordResetsMax,
+  StreamQuota,
+  type StreamSummary,
+} from "../../clients/stream_quota.ts";
 
 const cut: StreamSummary = {
   answered: true,

@@ -11,8 +11,8 @@ import {
   branchAgeMs,
   branchIdleMs,
   connectionsMax,
-} from "../../lib/hosting/addresses/limits.ts";
-import { Link } from "../../lib/hosting/addresses/link.ts";
+  Link,
+} from "../../lib/hosting/addresses/link.ts";
 import { healthAt } from "../../lib/hosting/addresses/service_health.ts";
 import { ChannelPool } from "../../lib/net/channel_pool.ts";
 import type { CallLimits } from "../../lib/records/flow/ports.ts";

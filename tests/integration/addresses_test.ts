@@ -21,7 +21,10 @@ import { serveSource } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { abortable } from "../../lib/base/abortable.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { quietStreamMs, silentStreamMsMin } from "../../lib/once/limits.ts";
+import {
+  quietStreamMs,
+  silentStreamMsMin,
+} from "../../lib/once/address_to_end.ts";
 import { streamWorkedMs } from "../../lib/net/limits.ts";
 import { loopValuesMax } from "../../lib/records/limits.ts";
 import { LookupStatus } from "../../proto/messages/lookup.ts";

@@ -4,7 +4,7 @@ import { Code, ConveyorError, Sidecar, SourceClient } from "@conveyor/grpc";
 import type { Browser, Page } from "playwright-core";
 import { systemClock } from "../../lib/base/clock.ts";
 import { configureLog } from "../../lib/base/log.ts";
-import { loginMs } from "../../lib/router/dashboard/limits.ts";
+import { loginMs } from "../../lib/router/dashboard/logins.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { pipelineThrough, teamToken } from "../fixtures/net/team_tokens.ts";
 import {

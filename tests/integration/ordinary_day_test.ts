@@ -5,7 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "@conveyor/grpc";
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
-import { hangingMs } from "../../lib/monitor/limits.ts";
+import { hangingMs } from "../../lib/router/problems/stage_finder.ts";
 import {
   postgresMissing,
   PostgresServer,

@@ -52,7 +52,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/records/flow/neighbours",
   filter: "still makes outputs",
   edits: [{
-    file: "lib/records/limits.ts",
+    file: "lib/records/flow/acks/budget.ts",
     from: "outputShare = 0.5",
     to: "outputShare = 0",
   }],
@@ -79,7 +79,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/records/flow/neighbours",
   filter: "reported as short",
   edits: [{
-    file: "lib/records/limits.ts",
+    file: "lib/records/flow/acks/budget.ts",
     from: "shortReserveShare = 0.35",
     to: "shortReserveShare = 2",
   }],
@@ -98,7 +98,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/records/flow/neighbours",
   filter: "a queue takes",
   edits: [{
-    file: "lib/records/limits.ts",
+    file: "lib/records/flow/flow_options.ts",
     from: "stageQueueShare = 0.25",
     to: "stageQueueShare = 64",
   }],
@@ -152,7 +152,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/records/flow/neighbours",
   filter: "may still wait",
   edits: [{
-    file: "lib/records/limits.ts",
+    file: "lib/records/flow/admission/waiting_batches.ts",
     from: "waitingSourceShare = 1 / 8",
     to: "waitingSourceShare = 0",
   }],

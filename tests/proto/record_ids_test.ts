@@ -1,7 +1,6 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { FieldReader } from "../../proto/field_reader.ts";
-import { viewRecordsMax } from "../../proto/limits.ts";
-import { RecordIds } from "../../proto/record_ids.ts";
+import { RecordIds, viewRecordsMax } from "../../proto/record_ids.ts";
 import { WireError } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 

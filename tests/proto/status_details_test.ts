@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
-import { retryDelayMsMax } from "../../proto/limits.ts";
 import {
   decodeStatusDetails,
   encodeStatusDetails,
+  retryDelayMsMax,
 } from "../../proto/status_details.ts";
 
 Deno.test("decodeStatusDetails() reads violations and the retry delay", () => {

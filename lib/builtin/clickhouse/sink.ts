@@ -30,7 +30,6 @@ import {
   settingWarnings,
 } from "./definition.ts";
 import { WarningCounts } from "./warning_counts.ts";
-import { clickHouseTableAgeMs } from "./limits.ts";
 import { rowEncoder } from "./rows.ts";
 import { ClickHouse, noRows, type Rehearsal, ViewError } from "./server.ts";
 import {
@@ -45,6 +44,9 @@ import {
 import { targetKeyOf } from "./target_key.ts";
 import type { Dialect } from "./value_checks.ts";
 import { rehearsalsOf } from "./views.ts";
+
+/** Age of the column types that a `clickhouse` sink uses. Then the next write asks for them again. */
+const clickHouseTableAgeMs = 10_000;
 
 const oneTable: SinkDriver<ClickHouseOptions> = {
   async check(options) {

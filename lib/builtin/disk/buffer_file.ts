@@ -17,13 +17,7 @@ import type { Packed } from "../../connector/buffer/messages.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import type { DiskOptions } from "./definition.ts";
 import { addLog, type Head, indexOf, type LogName } from "./head.ts";
-import {
-  diskLogAgeMs,
-  diskPageBytes,
-  diskQuietMs,
-  diskShrinkAfterMs,
-  diskStepBytes,
-} from "./limits.ts";
+import { diskPageBytes, diskShrinkAfterMs } from "./limits.ts";
 import { Logs } from "./logs.ts";
 import { type BufferPaths, fileIdOf, pathsOf } from "./paths.ts";
 import { ReadersTurn } from "./readers_turn.ts";
@@ -38,6 +32,13 @@ import {
 import { Store } from "./store.ts";
 import type { Tables } from "./tables.ts";
 import { keepMsOf } from "../../connector/buffer/options.ts";
+
+/** A file without writes and acks looks this often for expired records. */
+const diskQuietMs = 2_000;
+/** A file with steady writes empties that log this often. Small writes never overwrite what a large one has left at its end. */
+const diskLogAgeMs = 10_000;
+/** Bytes that one step deletes or moves. Then other reads and writes have their turn. */
+const diskStepBytes = 4 * 1024 * 1024;
 
 export interface Entry extends Packed {
   readonly log: LogName;

@@ -1,8 +1,10 @@
 /** The changes of a buffer's logs within one transaction, and their figures. */
 import type { Fill } from "../../connector/lag.ts";
 import { addLog, type Head, type LogName } from "./head.ts";
-import { diskKeepStepShare } from "./limits.ts";
 import type { Tables } from "./tables.ts";
+
+/** The times at which records were settled are rounded up to this share of `keep`. */
+const diskKeepStepShare = 1 / 1_000;
 
 export class Logs {
   readonly #tables: Tables;

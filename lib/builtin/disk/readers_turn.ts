@@ -7,7 +7,9 @@
  */
 import { systemClock } from "../../base/clock.ts";
 import { inTime } from "../../base/pause.ts";
-import { diskReadFactor } from "./limits.ts";
+
+/** After a flush, readers that are behind get this many times its records, or its time. The next flush waits. */
+const diskReadFactor = 2;
 
 export class ReadersTurn {
   /** The logs whose readers have moved since the last flush, and have more to read. */

@@ -1,14 +1,16 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides whether a buffer may grow, and when its file shrinks. */
-import {
-  diskReserveBytesMax,
-  diskReserveBytesMin,
-  diskReserveShare,
-  diskShrinkBacklogShare,
-  diskSlackBytes,
-  diskSmallBacklogShare,
-} from "./limits.ts";
+import { diskSlackBytes } from "./limits.ts";
 import type { Sizes } from "./tables.ts";
+
+/** The room that buffers leave on their disk: this share of it, within these bounds. Then sources wait. */
+const diskReserveShare = 1 / 4;
+const diskReserveBytesMin = 16 * 1024 * 1024;
+const diskReserveBytesMax = 512 * 1024 * 1024;
+/** A buffer whose unsettled records are less than this share of the reserve may use half of the reserve. */
+const diskSmallBacklogShare = 1 / 32;
+/** While its unsettled records are more than this share of the unused bytes, a file shrinks only on a full disk. */
+const diskShrinkBacklogShare = 1 / 16;
 
 export interface Disk {
   readonly totalBytes: number;

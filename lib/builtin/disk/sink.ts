@@ -24,7 +24,9 @@ import { plural } from "../../connector/cursor/words.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { type Appended, BufferFile, type Entry } from "./buffer_file.ts";
 import type { DiskOptions } from "./definition.ts";
-import { diskRoomWaitMs } from "./limits.ts";
+
+/** A write waits this long for room. Then it fails, and the ports of its source answer 503. */
+const diskRoomWaitMs = 1_000;
 
 export const driver: SinkDriver<DiskOptions> = {
   // deno-lint-ignore require-await -- the contract wants a rejection

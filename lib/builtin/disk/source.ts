@@ -27,10 +27,13 @@ import {
   startOf,
 } from "./cursor.ts";
 import type { DiskOptions } from "./definition.ts";
-import { diskReadBytes, diskReadRecords } from "./limits.ts";
 import { capacityOf } from "./room.ts";
 import { type Batch, DamageError } from "./tables.ts";
 import { reachWarning } from "../../connector/buffer/reach.ts";
+
+/** A read takes no further row when it has this many records, or bytes. */
+const diskReadRecords = 2_000;
+const diskReadBytes = 512 * 1024;
 
 export const driver: SourceDriver<DiskOptions> = {
   open: (options, stage) => new DiskReader(options, stage),

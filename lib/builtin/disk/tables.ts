@@ -10,7 +10,10 @@ import {
 import { crc32 } from "node:zlib";
 import { openDatabaseFile } from "../../base/database_file.ts";
 import { type Head, sealHead, unsealHead } from "./head.ts";
-import { diskLogBytes, diskPageBytes } from "./limits.ts";
+import { diskPageBytes } from "./limits.ts";
+
+/** SQLite copies its write-ahead log into the file when the log has this size. */
+const diskLogBytes = 4 * 1024 * 1024;
 
 /** What a row says about its batch. */
 export interface BatchFacts {

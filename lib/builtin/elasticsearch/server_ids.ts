@@ -9,7 +9,9 @@ import type {
 } from "../../connector/http/http_client.ts";
 import { aboutGivenId, type Item, wordsOf } from "./bulk_answer.ts";
 import { indexSettings } from "./index_settings.ts";
-import { knownIndexesMax } from "./limits.ts";
+
+/** For this many indexes, a sink remembers whether they make their own ids. It forgets the oldest. */
+const knownIndexesMax = 10_000;
 
 export class ServerIds {
   readonly #client: HttpClient;

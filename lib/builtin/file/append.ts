@@ -17,7 +17,10 @@ import { publishedName } from "./drafts/options.ts";
 import type { Members } from "./compressed_members.ts";
 import { openToWrite, readAt, writeAll, writeAllSync } from "./disk.ts";
 import { headerFault } from "./file_header.ts";
-import { directWriteBytesMax, fileLockPollMsMax } from "./limits.ts";
+import { fileLockPollMsMax } from "./limits.ts";
+
+/** Bytes that a `file` sink copies into the system's cache itself. Another thread writes more. */
+const directWriteBytesMax = 64 * 1024;
 
 /** Resolves when the rows are durable. Each call opens the file, so that it can be rotated. */
 export async function append(

@@ -10,7 +10,9 @@ import type { Compression } from "../../formats/format.ts";
 import { readChunkBytes } from "../../formats/limits.ts";
 import { zstdDecoder } from "../../formats/zstd.ts";
 import { readAt } from "./disk.ts";
-import { gzipMemberBytesMax } from "./limits.ts";
+
+/** A sink looks this far back for the last member of a gzip file. */
+const gzipMemberBytesMax: number = 64 * 1024 * 1024;
 
 /** Six bytes of position and four of length follow the mark. */
 const marks = {

@@ -8,7 +8,10 @@ import { nextTurn } from "../../base/pause.ts";
 import { compressionOf } from "../../formats/compression.ts";
 import { fill } from "./disk.ts";
 import type { FileNotes, FileTimes } from "./file_cursor.ts";
-import { fileCompareBytesPerMs, fileReadBytes } from "./limits.ts";
+import { fileReadBytes } from "./limits.ts";
+
+/** A file that grows is compared whole at this rate, so a file of 1 GB every three hours. */
+export const fileCompareBytesPerMs = 100;
 
 type Sum = Pick<FileNotes, "summed" | "sum">;
 

@@ -1,5 +1,7 @@
 /** The cookies of one download. Each goes back only to its origin, or to the hosts of its `Domain`. */
-import { downloadCookiesMax } from "./limits.ts";
+
+/** Cookies that a download keeps. A further one drops the oldest. */
+const downloadCookiesMax = 100;
 
 export class CookieJar {
   readonly #cookies = new Map<string, { pair: string; fits: UrlTest }>();

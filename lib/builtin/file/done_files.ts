@@ -22,12 +22,15 @@ import {
 import type { FileSourceOptions } from "./definition.ts";
 import { bookmarkText } from "./file_cursor.ts";
 import { hasIdentity } from "./file_identity.ts";
-import { filePollMs, fileRemovalRetryMs } from "./limits.ts";
+import { filePollMs } from "./limits.ts";
 import { type FoundFile, inTurns, matchingFiles } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 import { OpenWriters } from "./open_writers.ts";
 import { baseFolder, PathPattern } from "./path_pattern.ts";
 import { RemovedFiles } from "./removed_files.ts";
+
+/** Time after which a `file` source tries again if it could not delete or move a file. */
+export const fileRemovalRetryMs = 10_000;
 
 /** Has subfolders with random names, so that two files of one name can be in it. */
 const claimsName = ".conveyor-done";

@@ -1,8 +1,10 @@
 /** Compiles the pattern of `multiline`. Only a source with that option loads this file and its library. */
 import { quote } from "../../base/errors.ts";
 import { compileRegex } from "../../records/pipeline/regex.ts";
-import { eventPatternCharsMax } from "./limits.ts";
 import type { FileSourceOptions } from "./definition.ts";
+
+/** Characters at the start of a line that the pattern of `multiline` sees. */
+const eventPatternCharsMax = 1_024;
 
 /** Returns a test whether a line begins an event. Throws if the pattern is invalid. */
 export function eventStartTest(

@@ -14,13 +14,11 @@ import {
   fileAwayMs,
   fileFaultsLoggedMax,
   fileQuietMs,
-  fileScanMsMax,
   filesPerStep,
   openFilesMax,
   pollMsPerFile,
   pollMsPerName,
   pollMsPerSubfolder,
-  restPerWriterSearch,
 } from "./limits.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
@@ -33,6 +31,11 @@ import type { SourceFile } from "./open_binary_file.ts";
 import { OpenFile } from "./open_file.ts";
 import { rotatedPairs } from "./rotated_events.ts";
 import { SkippedArchives } from "./skipped_archives.ts";
+
+/** An idle source lists its folder at least this often, because some file systems keep no time for a folder. */
+export const fileScanMsMax = 10_000;
+/** After a search for the writers of files, the source rests for so many times as long. */
+const restPerWriterSearch = 4;
 
 export class FileSet implements Disposable {
   readonly #options: FileSettings;

@@ -3,7 +3,9 @@ import { crc32 } from "node:zlib";
 import { compressionOf, decompressed } from "../../formats/compression.ts";
 import { readAt } from "./disk.ts";
 import { chunksOf, compressionOfFile } from "./file_copy.ts";
-import { fingerprintBytes } from "./limits.ts";
+
+/** Bytes at the start of a file that an archive must have to count as its compressed form. */
+const fingerprintBytes = 64 * 1024;
 
 export const emptyFingerprint = "0 0";
 

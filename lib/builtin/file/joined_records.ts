@@ -2,7 +2,10 @@
 import { joined as joinedType } from "../../table/widening.ts";
 import { Block } from "../../data/block.ts";
 import type { ReadRecords, ReadRows } from "../../connector/contract.ts";
-import { joinedBytesMax, smallEventBytes } from "./limits.ts";
+
+/** The records of a file with at most so many bytes join those of the next files, up to the maximum. */
+const smallEventBytes = 16 * 1024;
+const joinedBytesMax = 256 * 1024;
 
 export async function* joinSmall(
   events: AsyncIterable<ReadRows>,

@@ -2,19 +2,12 @@
 
 /** Bytes that a `file` source reads from the disk at a time. */
 export const fileReadBytes = 512 * 1024;
-/** Files that a `file` source looks at in a row. Then the other stages of its Worker get a turn. */
-export const filesPerTurn = 200;
 /** Files that a `file` source keeps open. If more match, it closes finished files. */
 export const openFilesMax = 4_000;
 /** Files that such a source opens at a time, and read files that it keeps open. Others wait or are closed. */
 export const filesPerStep = 500;
-/** The records of a file with at most so many bytes join those of the next files, up to the maximum. */
-export const smallEventBytes = 16 * 1024;
-export const joinedBytesMax = 256 * 1024;
 /** Unreadable files that the log and `apply` name. More are only counted. */
 export const fileFaultsLoggedMax = 20;
-/** Comparisons of lost files with new files in one scan. Then the rest count as lost and as new. */
-export const fileComparisonsMax = 50_000;
 /** Time between two reads above which a file that was cut may have had unread lines. That is a gap. */
 export const fileAwayMs = 1_500;
 /** Time between checks for new files and lines. It grows with the files, as the work does. */
@@ -26,58 +19,26 @@ export const pollMsPerName = 0.1;
 export const pollMsPerSubfolder = 0.6;
 /** Folders that the `path` of a `file` source leads through. Further ones are skipped, as unreadable files are. */
 export const foldersMax = 50_000;
-/** An idle source lists its folder at least this often, because some file systems keep no time for a folder. */
-export const fileScanMsMax = 10_000;
 /** The coarsest clock of a file system. A folder that has changed within this time is always listed. */
 export const folderClockMs = 2_000;
-/** Time between checks for new files under backpressure. A file that is there for less can be missed. */
-export const fileHoldPollMs = 1_000;
-/** Bytes at the start of a file that an archive must have to count as its compressed form. */
-export const fingerprintBytes = 64 * 1024;
-/** Scans that look for further files after a rotation, and remember a missing one. A listing can miss a file that is being renamed. */
-export const rotationScans = 4;
-/** The newest archives, and the first ones after its time, that are compared with a file that is gone. Others are not. */
-export const rotatedArchivesMax = 16;
 /** Time without a change after which a rotated or deleted file is closed. */
 export const fileQuietMs = 30_000;
 /** Time without a change after which a last row without a line end counts as complete. */
 export const lastRowQuietMs = 60_000;
 /** The same without `follow`, for a file that the source has not seen grow. Later files wait. */
 export const lastRowOnceQuietMs = 5_000;
-/** Time after which an open quote in a followed file counts as stray, if the later lines look like rows. */
-export const openQuoteWaitMs = 60_000;
-/** The same for a file that has not changed, if the source goes by the file's own time. */
-export const openQuoteQuietMs = 600_000;
-/** Time after which a `file` source tries again if it could not delete or move a file. */
-export const fileRemovalRetryMs = 10_000;
 /** A removed file stays open for this time, in case its writer continues. A deleted file keeps its space so long. */
 export const removedFileWatchMs = 600_000;
 /** Removed files that stay open, and their bytes. Then the oldest are closed early. */
 export const removedFilesMax = 500;
 export const removedBytesMax = 1024 * 1024 * 1024;
-/** After a search for the writers of files, the source rests for so many times as long. */
-export const restPerWriterSearch = 4;
 /** Lines and bytes of an event of a log. The next line, or the next part of a line, begins a new record. */
 export const eventLinesMax = 10_000;
 export const eventBytesMax = 2 * 1024 * 1024;
-/** Bytes at the start of a log that are searched for the rest of an event after a rotation. Then the event ends. */
-export const eventRestBytesMax = 2 * eventBytesMax;
-/** Characters at the start of a line that the pattern of `multiline` sees. */
-export const eventPatternCharsMax = 1_024;
 /** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
 export const fileCheckBytes = 1_024;
-/** A file that grows is compared whole at this rate, so a file of 1 GB every three hours. */
-export const fileCompareBytesPerMs = 100;
-/** Bytes that a `file` sink copies into the system's cache itself. Another thread writes more. */
-export const directWriteBytesMax = 64 * 1024;
 /** Longest pause between two attempts to lock a file. The attempts end with the write's timeout. */
 export const fileLockPollMsMax = 8;
-/** A sink looks this far back for the last member of a gzip file. */
-export const gzipMemberBytesMax: number = 64 * 1024 * 1024;
-/** Parts that are added to a Parquet file at a time. Its footer names them. More take a further copy of the file. */
-export const joinedPartsMax = 10_000;
-/** Files of a sink's folder that are listed at a time. Other work of the thread runs in between. */
-export const listedFilesAtOnce = 1_000;
 /** Time that a server may send nothing while a download waits for it. Then the run fails. */
 export const downloadSilenceMs = 60_000;
 /** Redirects that a download follows. With more, the run fails. */
@@ -86,10 +47,6 @@ export const downloadRedirectsMax = 20;
 export const downloadPagesMax = 100_000;
 /** Requests for a later page after temporary failures. Then the run fails. */
 export const downloadPageAttempts = 8;
-/** The first pause between them, if the server names none. Each further one is twice as long. */
-export const downloadPagePauseMs = 1_000;
-/** Longest such pause that gets no warning. */
-export const downloadQuietPauseMs = 5_000;
 /** Longest `Retry-After` that the first page waits for. With a longer one, its server counts as away. */
 export const downloadFirstPauseMsMax = 60_000;
 /** Bytes of a later page that arrive before its first row goes on. If it is cut after them, the run fails. */
@@ -102,11 +59,3 @@ export const downloadEmptyTokensMax = 100;
 export const downloadShownFactsMax = 10;
 /** Pages in a row with the same content, at which a download fails. */
 export const downloadEqualPagesMax = 10;
-/** Cookies that a download keeps. A further one drops the oldest. */
-export const downloadCookiesMax = 100;
-/** Layers of gzip and zstd that are taken off a stream before its format is found. */
-export const streamPackingsMax = 2;
-/** Time without new bytes after which the rows of a stream go on without a full batch. */
-export const streamLingerMs = 50;
-/** The pause before an empty, non-blocking pipe is read again. */
-export const emptyPipePauseMs = 2;

@@ -14,7 +14,7 @@ import {
 import { Leftovers } from "../../connector/files/lake.ts";
 import { ifFound } from "./disk.ts";
 import { hasIdentity, identityOf, type Recognizer } from "./file_identity.ts";
-import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
+import { folderClockMs, foldersMax } from "./limits.ts";
 import {
   type PathOptions,
   PathPattern,
@@ -22,6 +22,9 @@ import {
   type Steps,
 } from "./path_pattern.ts";
 import { requireDistinct } from "./twins.ts";
+
+/** Files that a `file` source looks at in a row. Then the other stages of its Worker get a turn. */
+export const filesPerTurn = 200;
 
 export interface FoundFile {
   readonly id: string;

@@ -6,10 +6,13 @@ import {
   downloadFirstPauseMsMax,
   downloadHeldPageBytes,
   downloadPageAttempts,
-  downloadPagePauseMs,
-  downloadQuietPauseMs,
 } from "./limits.ts";
 import type { Stream } from "./stream_bytes.ts";
+
+/** The first pause between them, if the server names none. Each further one is twice as long. */
+const downloadPagePauseMs = 1_000;
+/** Longest such pause that gets no warning. */
+const downloadQuietPauseMs = 5_000;
 
 /** Waits once, if the server names a short pause. After that, the run decides how long it waits. */
 export async function firstPage(

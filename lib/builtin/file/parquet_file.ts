@@ -19,9 +19,11 @@ import {
 import type { FileSinkOptions } from "./definition.ts";
 import { ifFound } from "./disk.ts";
 import { withLock } from "./file_lock.ts";
-import { joinedPartsMax } from "./limits.ts";
 import { partEnding, partsFolder } from "./named_paths.ts";
 import { SinkFolder } from "./sink_folder.ts";
+
+/** Parts that are added to a Parquet file at a time. Its footer names them. More take a further copy of the file. */
+const joinedPartsMax = 10_000;
 
 export class ParquetFile extends SinkFolder {
   readonly #name: string;

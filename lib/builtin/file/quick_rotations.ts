@@ -15,7 +15,7 @@ import { ifFound } from "./disk.ts";
 import { isStartOf } from "./file_copy.ts";
 import { hasIdentity, type Recognizer } from "./file_identity.ts";
 import { fingerprintOf, isWhole, unpackedFingerprint } from "./fingerprint.ts";
-import { fileQuietMs, folderClockMs, rotationScans } from "./limits.ts";
+import { fileQuietMs, folderClockMs } from "./limits.ts";
 import {
   filesIn,
   folderVersion,
@@ -26,6 +26,9 @@ import {
 import type { SourceFile } from "./open_binary_file.ts";
 import { stemOf } from "./path_pattern.ts";
 import { inRotationOrder } from "./rotation.ts";
+
+/** Scans that look for further files after a rotation, and remember a missing one. A listing can miss a file that is being renamed. */
+export const rotationScans = 4;
 
 export interface HeldFile {
   readonly found: FoundFile;

@@ -4,7 +4,11 @@
  * soon. But the rows after a stray quote would wait for ever.
  */
 import type { OpenQuote } from "../../formats/row.ts";
-import { openQuoteQuietMs, openQuoteWaitMs } from "./limits.ts";
+
+/** Time after which an open quote in a followed file counts as stray, if the later lines look like rows. */
+export const openQuoteWaitMs = 60_000;
+/** The same for a file that has not changed, if the source goes by the file's own time. */
+const openQuoteQuietMs = 600_000;
 
 export class QuoteWait {
   readonly #lastLineAfterMs: number;

@@ -10,10 +10,13 @@ import { streams } from "./container_line.ts";
 import type { ContentCheck } from "./content_check.ts";
 import { readAt } from "./disk.ts";
 import type { Bookmark } from "./file_cursor.ts";
-import { eventRestBytesMax } from "./limits.ts";
+import { eventBytesMax } from "./limits.ts";
 import type { FoundFile } from "./listing.ts";
 import type { LogEvents } from "./log_events.ts";
 import { stemOf } from "./path_pattern.ts";
+
+/** Bytes at the start of a log that are searched for the rest of an event after a rotation. Then the event ends. */
+const eventRestBytesMax = 2 * eventBytesMax;
 
 interface LogFile {
   readonly found: FoundFile;

@@ -1,12 +1,16 @@
 /** Finds where a rotation or a copy has put the content of bookmarks. */
 import { basename, dirname, join } from "node:path";
 import { compressionOfName } from "../../formats/format.ts";
-import { fileComparisonsMax, rotatedArchivesMax } from "./limits.ts";
 import { bookmarkInCopy } from "./file_copy.ts";
 import type { Bookmark } from "./file_cursor.ts";
 import { type FoundFile, inTurns, type Listing } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 import { type PathOptions, PathPattern, stemOf } from "./path_pattern.ts";
+
+/** Comparisons of lost files with new files in one scan. Then the rest count as lost and as new. */
+const fileComparisonsMax = 50_000;
+/** The newest archives, and the first ones after its time, that are compared with a file that is gone. Others are not. */
+export const rotatedArchivesMax = 16;
 
 /** The oldest file first. Quick rotations can share a time, and then the higher number is the older file. */
 export function inRotationOrder(a: FoundFile, b: FoundFile): number {

@@ -22,7 +22,9 @@ import { grantedPath } from "../../connector/files/granted_path.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
 import { ifFound, keepRights, openToWrite, readAt, writeAll } from "./disk.ts";
 import { withLock } from "./file_lock.ts";
-import { listedFilesAtOnce } from "./limits.ts";
+
+/** Files of a sink's folder that are listed at a time. Other work of the thread runs in between. */
+const listedFilesAtOnce = 1_000;
 
 /** A rewrite must not bring back a file that a merge has just deleted. */
 const lockName = ".lock";

@@ -15,7 +15,6 @@ import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { ended } from "../../connector/source/ended.ts";
 import {
   fileFaultsLoggedMax,
-  fileHoldPollMs,
   filePollMs,
   fileQuietMs,
   openFilesMax,
@@ -35,6 +34,9 @@ import { seesWriters } from "./open_writers.ts";
 import { isStandardInput, isUrl } from "./stream_path.ts";
 import { Rounds } from "../../base/rounds.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
+
+/** Time between checks for new files under backpressure. A file that is there for less can be missed. */
+const fileHoldPollMs = 1_000;
 
 const streamSource = new URL("./stream_source.ts", import.meta.url);
 const tableStore = new URL("./table_store.ts", import.meta.url);

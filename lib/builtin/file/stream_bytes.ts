@@ -10,10 +10,14 @@ import {
 import { DamagedFile } from "../../formats/format.ts";
 import { readChunkBytes } from "../../formats/limits.ts";
 import { readAt, writeAll } from "./disk.ts";
-import { emptyPipePauseMs, streamPackingsMax } from "./limits.ts";
 import type { PageFact } from "./page_facts.ts";
 import type { Labels } from "./stream_format.ts";
 import { isStandardInput } from "./stream_path.ts";
+
+/** Layers of gzip and zstd that are taken off a stream before its format is found. */
+const streamPackingsMax = 2;
+/** The pause before an empty, non-blocking pipe is read again. */
+const emptyPipePauseMs = 2;
 
 export interface Stream extends Labels {
   /** The bytes that `read` will give, if a server has said so. */

@@ -30,7 +30,6 @@ import { fitsTarget } from "./error_answers.ts";
 import { download, NoPage } from "./download.ts";
 import { PageTrail } from "./download_pages.ts";
 import { firstBookmark } from "./file_cursor.ts";
-import { streamLingerMs } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
 import {
   hasNullForRows,
@@ -42,6 +41,9 @@ import { firstPage, laterPage } from "./page_request.ts";
 import { openPipe, type Stream, StreamBytes } from "./stream_bytes.ts";
 import { statedEncoding, streamFormat } from "./stream_format.ts";
 import { isUrl, streamName } from "./stream_path.ts";
+
+/** Time without new bytes after which the rows of a stream go on without a full batch. */
+const streamLingerMs = 50;
 
 /** The name of the stage's text with the id of the last run that has begun to read. */
 const lastRun = "stream run";

@@ -12,10 +12,7 @@ import { resolveRetryPolicy } from "../../base/retry_option.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { FunctionConsole } from "../../function/function_console.ts";
-import {
-  functionIdleMsMax,
-  functionPollBackoffMsMax,
-} from "../../function/limits.ts";
+import { functionIdleMsMax } from "../../function/limits.ts";
 import { NetworkProcess } from "../../function/network_process.ts";
 import type { PageRequest } from "../../function/network_protocol.ts";
 import type { PollOptions } from "../../records/pipeline/types.ts";
@@ -31,6 +28,9 @@ import { RunTimer } from "../../connector/schedule/run_timer.ts";
 import { scheduleOf } from "../../connector/schedule/schedule.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
 import { joinedConfig } from "../../records/pipeline/config_references.ts";
+
+/** The pause after failed polls grows up to this time, or to the interval of the source if that is shorter. */
+const functionPollBackoffMsMax = 30_000;
 
 export const driver: SourceDriver<PollOptions> = {
   open: (options, stage) => new Poller(options, stage),

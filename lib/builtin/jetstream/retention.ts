@@ -11,12 +11,13 @@ import type { StageMemory } from "../../connector/contract.ts";
 import { type Nats, unlessMissing } from "../nats/connection.ts";
 import { type Cursor, firstUnsettled } from "./cursor.ts";
 import type { BufferOptions } from "./definition.ts";
-import {
-  bufferFreeShare,
-  bufferMarkMsMin,
-  bufferMarks,
-  bufferSubjectBytes,
-} from "./limits.ts";
+import { bufferSubjectBytes } from "./limits.ts";
+
+/** With `keep`, the oldest settled messages go while less than this share of the stream is free. */
+const bufferFreeShare = 1 / 16;
+/** A partition notes its progress this often within `keep`, with this pause at least. A message stays that much longer. */
+const bufferMarks = 16;
+const bufferMarkMsMin = 1_000;
 
 /** At this time, the partition's messages before this number were settled. */
 type Mark = readonly [atMs: number, sequence: number];

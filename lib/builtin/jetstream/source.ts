@@ -8,7 +8,10 @@ import { systemClock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
-import { bufferTrimMs } from "../../connector/buffer/limits.ts";
+import {
+  bufferMessageBytes,
+  bufferTrimMs,
+} from "../../connector/buffer/limits.ts";
 import { countRecords } from "../../connector/buffer/messages.ts";
 import { Unpacker } from "../../connector/buffer/unpacker.ts";
 import type { Redialer } from "../../connector/connection/redialer.ts";
@@ -52,13 +55,18 @@ import {
   startCursor,
 } from "./cursor.ts";
 import type { BufferOptions } from "./definition.ts";
-import { bufferFullBytes, bufferHeldMs } from "./limits.ts";
+import { bufferSubjectBytes } from "./limits.ts";
 import { ownStream, prepareStream } from "./stream.ts";
 import { subjectOf } from "./subjects.ts";
 import { syncWarning } from "./sync_interval.ts";
 import { keepMsOf } from "../../connector/buffer/options.ts";
 import { countUnsettled, findTime } from "./kept.ts";
 import { Retention } from "./retention.ts";
+
+/** The room for a message and its subject. With less, the stream can refuse a write, so its reader ends a linger. */
+const bufferFullBytes = bufferMessageBytes + bufferSubjectBytes;
+/** A read that was held back this long looks for a purge of its partition. */
+const bufferHeldMs = 500;
 
 export const driver: SourceDriver<BufferOptions> = {
   inspect: (...request) => Promise.resolve(bufferInspector(...request)),

@@ -6,10 +6,8 @@ import { onBeat } from "../../base/scheduler.ts";
 import { Misfit } from "../../formats/misfit.ts";
 import type { TopicOptions } from "./definition.ts";
 import {
-  kafkaConnectTimeoutMs,
   kafkaKeepAliveMs,
   kafkaRequestTimeoutMs,
-  kafkaSessionShare,
   kafkaSpareBytesMax,
 } from "./limits.ts";
 import { type Throttle, throttleMsOf } from "./throttle.ts";
@@ -24,6 +22,11 @@ import {
 import { int16, structs, type ValueOf } from "./wire/layout.ts";
 import { logIn, loginOf } from "./wire/login.ts";
 import { openSocket, type Write } from "./wire/socket.ts";
+
+/** Time for a Kafka broker to accept a connection. Then the next broker is tried. */
+const kafkaConnectTimeoutMs = 5_000;
+/** The part of a login's session after which a new connection takes the requests. */
+const kafkaSessionShare = 0.8;
 
 interface Pending {
   readonly request: FieldWriter;

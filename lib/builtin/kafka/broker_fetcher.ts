@@ -20,20 +20,25 @@ import {
   fetchPartitions,
   withheld,
 } from "./fetch_request.ts";
-import {
-  kafkaBacklogPollMs,
-  kafkaBusyMsPerPartition,
-  kafkaCollectedBytes,
-  kafkaCollectingPartitionsMax,
-  kafkaEmptyFetchesMax,
-  kafkaIdleMs,
-  kafkaLongPollMs,
-  kafkaPollMsPerPartition,
-  kafkaShortPollMs,
-  kafkaUnwatchedMs,
-} from "./limits.ts";
+import { kafkaBacklogPollMs, kafkaEmptyFetchesMax } from "./limits.ts";
 import type { Position } from "./position.ts";
 import { TopicClient } from "./topic_client.ts";
+
+/** Time that a broker holds a fetch of idle partitions, and of the others. Then the next one starts. */
+export const kafkaLongPollMs = 2_000;
+const kafkaShortPollMs = 20;
+/** Bytes of messages at which the broker ends the wait of a fetch early. */
+const kafkaCollectedBytes = 512 * 1024;
+/** Partitions of a fetch that waits at the broker, which checks all at each write. With more, the source waits. */
+export const kafkaCollectingPartitionsMax = 64;
+/** Time without messages after which a partition counts as idle while others are busy. */
+const kafkaIdleMs = 1_000;
+/** Least time between two fetches of a connection. It grows with their partitions, as the work does. */
+const kafkaPollMsPerPartition = 0.02;
+/** A partition that gets messages twice in this time, for each of its broker's partitions, is busy. */
+const kafkaBusyMsPerPartition = 0.5;
+/** Pause between two fetches after which a read of a topic without an id checks that it is the same topic. */
+export const kafkaUnwatchedMs = 500;
 
 export interface FetcherParts {
   readonly options: SourceOptions;

@@ -10,11 +10,6 @@ import type { ReadStart, StageContext } from "../../connector/contract.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
 import { brokerFault } from "./broker_errors.ts";
 import type { SourceOptions } from "./definition.ts";
-import {
-  kafkaCommitAgeMs,
-  kafkaCommitMs,
-  kafkaLastCommitMs,
-} from "./limits.ts";
 import { originOf, type Position, positionOf } from "./position.ts";
 import { describeGroups, offsetCommit, offsetFetch } from "./requests.ts";
 import {
@@ -28,6 +23,12 @@ import { TopicClient } from "./topic_client.ts";
 import { cursorFor, cursorsIn } from "./topic_cursors.ts";
 import type { TopicLookups } from "./topic_lookups.ts";
 import { ProtocolError } from "./wire/errors.ts";
+
+/** Time between two commits of a source to its group, and the time for the last commit when it stops. */
+const kafkaCommitMs = 1_000;
+const kafkaLastCommitMs = 1_000;
+/** Age at which a source commits an offset again. Kafka forgets it after 7 days by default. */
+const kafkaCommitAgeMs = 600_000;
 
 /** A partition of the source on this router. */
 interface Kept {

@@ -3,9 +3,11 @@
  * epochs, it names its last epoch. That epoch can be longer in its log, so the logs differ
  * from the earlier of the two ends on.
  */
-import { kafkaEpochEndsMax } from "./limits.ts";
 import { batchAt, batchEnd } from "./message_format.ts";
 import { type Position, positionAfter } from "./position.ts";
+
+/** Ends of leader epochs that a source remembers for all its partitions. Then it forgets the oldest. */
+const kafkaEpochEndsMax = 20_000;
 
 export class EpochEnds {
   /** By origin and epoch. */

@@ -19,11 +19,6 @@ import type { SourceOptions } from "./definition.ts";
 import { cursors, OffsetRuns } from "./event_cursors.ts";
 import type { AbortedTransaction, FetchedMessages } from "./fetch_request.ts";
 import {
-  kafkaComparedHeadersMax,
-  kafkaEventBytes,
-  kafkaEventRecords,
-} from "./limits.ts";
-import {
   attribute,
   batchAt,
   batchEnd,
@@ -43,6 +38,12 @@ import {
   positionAfter,
 } from "./position.ts";
 import { codecs, compressions } from "./wire/compression.ts";
+
+/** Records and bytes of one event of a read. More go into the next event. With their ids they fit one batch. */
+const kafkaEventRecords = 2_000;
+const kafkaEventBytes = 896 * 1024;
+/** Headers of a message whose names are compared as bytes, to find a repeated one. With more, all are decoded. */
+const kafkaComparedHeadersMax = 16;
 
 /** The end of the year 9999, which is the latest time of a record. */
 const timeMsMax = 253_402_300_799_999;

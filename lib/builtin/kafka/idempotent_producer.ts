@@ -18,12 +18,7 @@ import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import { fingerprint, type InDoubtWrites } from "./in_doubt_writes.ts";
 import { produceWhileLeading, replaces } from "./leader_watch.ts";
-import {
-  kafkaCutsMax,
-  kafkaProduceShare,
-  kafkaRetryMs,
-  kafkaSpareBytesMax,
-} from "./limits.ts";
+import { kafkaRetryMs, kafkaSpareBytesMax } from "./limits.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
 import { type Chunk, type Identity, noIdentity } from "./produce_request.ts";
 import { chunkOf, inRequests, meaningOf } from "./produce_rules.ts";
@@ -33,6 +28,11 @@ import type { SinkTopics } from "./sink_topics.ts";
 import type { TopicClient } from "./topic_client.ts";
 import type { TopicKeys } from "./topic_keys.ts";
 import { ProtocolError, Silence, succeeded } from "./wire/errors.ts";
+
+/** Times in a row that a broker closes the connection at a request. Then the batch is halved. */
+const kafkaCutsMax = 3;
+/** The part of a sink's write that a broker gets to store messages. Then it answers that it has not. */
+const kafkaProduceShare = 0.9;
 
 /** Errors about the producer. The next producer does not have them. */
 const producerFaults = /PRODUCER|SEQUENCE/;

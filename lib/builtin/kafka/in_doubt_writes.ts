@@ -6,8 +6,10 @@ import { systemClock } from "../../base/clock.ts";
 import { crc32cIn } from "../../base/crc32c.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { unchangedRetriesMax } from "../../connector/sink/limits.ts";
-import { kafkaDoubtAgeMs } from "./limits.ts";
 import type { Identity, Messages } from "./produce_request.ts";
+
+/** Time for which a sink remembers unconfirmed messages of a failed write. After it, their retry can repeat them. */
+const kafkaDoubtAgeMs = 3_600_000;
 
 export interface InDoubtWrite {
   readonly topicId: string;

@@ -1,9 +1,11 @@
 /** A broker may take long to store messages. So only the other brokers can tell a slow leader from a lost one. */
 import { inTime } from "../../base/pause.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
-import { kafkaLeaderCheckMs } from "./limits.ts";
 import { produce, type ProduceRequest } from "./produce_request.ts";
 import type { Leader, TopicClient } from "./topic_client.ts";
+
+/** Time without an answer to messages after which the other brokers are asked for a new leader. If there is one, it gets the messages. */
+const kafkaLeaderCheckMs = 2_000;
 
 /** As `produce`, but the request times out when its first partition has another leader than `leader`. */
 export async function produceWhileLeading(

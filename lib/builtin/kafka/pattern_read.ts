@@ -6,7 +6,6 @@ import { abortable } from "../../base/abortable.ts";
 import { messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { ReadEvent, ReadStart } from "../../connector/contract.ts";
-import { kafkaTopicRetryMs } from "./limits.ts";
 import {
   deletedTopic,
   PartitionRead,
@@ -16,6 +15,9 @@ import { topicIdOf } from "./position.ts";
 import { hasId, type Topic } from "./topic_client.ts";
 import { cursorsIn, TopicCursors } from "./topic_cursors.ts";
 import { readsTopic } from "./topic_names.ts";
+
+/** Pause before a source with patterns reads a topic again after an error. */
+const kafkaTopicRetryMs = 1_000;
 
 /** The read of one topic. */
 interface Follower {

@@ -1,13 +1,14 @@
 /** Kafka's retention counts from the time of a message. So it would delete a message with an old time unread. */
 import type { Backlog } from "./backlogs.ts";
-import {
-  kafkaFreshMs,
-  kafkaPatternTopicsMax,
-  kafkaRetentionAgeMs,
-} from "./limits.ts";
+import { kafkaPatternTopicsMax } from "./limits.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
 import { lastingSettingsOf } from "./topic_checks.ts";
 import type { TopicClient } from "./topic_client.ts";
+
+/** Age of a message from which a sink asks for the retention of its topic. */
+const kafkaFreshMs = 60_000;
+/** Time for which a sink trusts the retention of a topic. Then the next old message makes it ask again. */
+const kafkaRetentionAgeMs = 60_000;
 
 export class Retentions {
   /** By topic. Infinity if messages do not expire by their own time. */

@@ -1,7 +1,9 @@
 /** Thousands of reads start or retry at about the same time, so their questions share requests. */
 import { systemClock } from "../../base/clock.ts";
 import { pause } from "../../base/pause.ts";
-import { kafkaLookupMs } from "./limits.ts";
+
+/** Least time between two requests of a source for leaders or offsets. Questions wait for the next. */
+const kafkaLookupMs = 200;
 
 /**
  * Sends one request at a time, with all questions that have come since the previous one. So no answer is

@@ -11,7 +11,6 @@ import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import { encodingFault } from "../../connector/sink/write_encoded.ts";
 import { wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
-import { kafkaTopicAgeMs } from "./limits.ts";
 import {
   existing,
   type Topic,
@@ -19,6 +18,9 @@ import {
   topicIn,
 } from "./topic_client.ts";
 import type { ProtocolError } from "./wire/errors.ts";
+
+/** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */
+const kafkaTopicAgeMs = 3_000;
 
 export interface SinkTopic extends Topic {
   /** Gives each partition that has a leader in turn. */

@@ -15,12 +15,7 @@ import type { SourceOptions } from "./definition.ts";
 import { EpochEnds } from "./epoch_ends.ts";
 import { findTime } from "./find_time.ts";
 import { topicLag } from "./lag.ts";
-import {
-  kafkaDecodedBytesMax,
-  kafkaFetchBytes,
-  kafkaFetchedBytesMax,
-  kafkaPartitionFetchBytes,
-} from "./limits.ts";
+import { kafkaFetchBytes, kafkaPartitionFetchBytes } from "./limits.ts";
 import { PartitionRead, type ReadParts } from "./partition_read.ts";
 import { PatternRead } from "./pattern_read.ts";
 import { Throttle } from "./throttle.ts";
@@ -29,6 +24,11 @@ import { TopicClient, topicIn } from "./topic_client.ts";
 import { matchesIn, partitionsOf, TopicLookups } from "./topic_lookups.ts";
 import { readsTopic } from "./topic_names.ts";
 import { withTokens } from "./with_tokens.ts";
+
+/** Bytes that a source has fetched and not decoded. Above them, no fetch starts. */
+const kafkaFetchedBytesMax = 4 * 1024 * 1024;
+/** Bytes that a source has decoded and not sent. Above them, its partitions wait in turn. */
+export const kafkaDecodedBytesMax = 2 * 1024 * 1024;
 
 export const driver: SourceDriver<SourceOptions> = withTokens({
   check: (options, stage) => check(labelled(options), stage),

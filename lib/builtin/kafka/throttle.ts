@@ -7,7 +7,11 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import type { Writer } from "../../connector/contract.ts";
-import { kafkaThrottleMsMax, kafkaThrottleWarningMs } from "./limits.ts";
+
+/** The longest wait that a broker can ask for because of a quota. Then the next request starts. */
+const kafkaThrottleMsMax = 600_000;
+/** Such a wait from which a stage logs one warning. */
+const kafkaThrottleWarningMs = 1_000;
 
 /** The longest wait that a broker has asked of any connection of a stage. */
 export class Throttle {

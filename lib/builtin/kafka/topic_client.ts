@@ -9,11 +9,7 @@ import { digest } from "../../connector/digest.ts";
 import { BrokerConnection } from "./broker_connection.ts";
 import { brokerFault, protocolErrorOf, wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
-import {
-  kafkaPatienceMs,
-  kafkaRequestTimeoutMs,
-  kafkaRetryMs,
-} from "./limits.ts";
+import { kafkaRequestTimeoutMs, kafkaRetryMs } from "./limits.ts";
 import { isBrokerId, type TopicName } from "./position.ts";
 import {
   findCoordinator,
@@ -23,6 +19,9 @@ import {
 } from "./requests.ts";
 import { codeOf, ProtocolError, succeeded } from "./wire/errors.ts";
 import { noTopicId } from "./wire/fields.ts";
+
+/** Time for which a request is repeated while the controller or a coordinator is not ready. Then the stage waits. */
+const kafkaPatienceMs = 5_000;
 
 export interface Topic extends TopicName {
   /** Made of the name and the cluster. It is also the `id` if the broker gives topics no ids. */

@@ -3,9 +3,11 @@ import { systemClock } from "../../base/clock.ts";
 import { partsIn } from "../../connector/names/record_names.ts";
 import type { TargetKeys } from "../../connector/target_keys.ts";
 import type { SinkOptions } from "./definition.ts";
-import { kafkaPolicyAgeMs } from "./limits.ts";
 import { settingsOf } from "./topic_checks.ts";
 import type { TopicClient } from "./topic_client.ts";
+
+/** Age of a topic's `cleanup.policy` as a sink knows it. Then the next write asks again. */
+const kafkaPolicyAgeMs = 600_000;
 
 export class TopicKeys {
   readonly #keys: TargetKeys | undefined;

@@ -3,7 +3,7 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { SourceOptions } from "./definition.ts";
 import { type Fetched, fetchStored } from "./fetch_request.ts";
-import { kafkaListingMsPerPartition, kafkaPatternTopicsMax } from "./limits.ts";
+import { kafkaPatternTopicsMax } from "./limits.ts";
 import type { Position } from "./position.ts";
 import { listOffsets, offsetTime } from "./requests.ts";
 import {
@@ -23,6 +23,9 @@ import {
 } from "./topic_client.ts";
 import { readsTopic } from "./topic_names.ts";
 import { ProtocolError } from "./wire/errors.ts";
+
+/** Least time between two listings of all topics, for each partition of the cluster. */
+const kafkaListingMsPerPartition = 1;
 
 type Offsets = (
   partition: TopicPartition,

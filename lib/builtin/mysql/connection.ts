@@ -15,9 +15,12 @@ import {
 } from "../../connector/login/public_address.ts";
 import { answerOf } from "../../connector/connection/session_writer.ts";
 import { misfit, serverFault, serverOf } from "./faults.ts";
-import { mysqlKeepAliveMs, mysqlSetupTimeoutMs } from "./limits.ts";
+import { mysqlSetupTimeoutMs } from "./limits.ts";
 import { type LoginPlan, loginPlanOf } from "./login_plan.ts";
 import type { ServerOptions } from "./server_options.ts";
+
+/** Silence after which TCP probes the server. */
+const mysqlKeepAliveMs = 60_000;
 
 /** Variables of the session, each with its value as SQL. */
 export type Settings = { readonly [name: string]: string | number };

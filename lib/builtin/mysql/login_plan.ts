@@ -5,7 +5,9 @@
  */
 import { quote } from "../../base/errors.ts";
 import { decoded, UrlFault } from "../../connector/login/url_fault.ts";
-import { mysqlConnectTimeoutMs } from "./limits.ts";
+
+/** Time for the server to accept a login, unless the URL has `connect_timeout`. Then it counts as unavailable. */
+const mysqlConnectTimeoutMs = 5_000;
 
 export interface LoginPlan {
   readonly host: string;

@@ -17,7 +17,7 @@ import { zeroDateWarning } from "./changed_values.ts";
 import { type Connection, withConnection } from "./connection.ts";
 import type { LookupOptions } from "./definition.ts";
 import { isOfRow, mayBeOfRow, wordsOf } from "./faults.ts";
-import { mysqlLookupKeys, mysqlSetupTimeoutMs } from "./limits.ts";
+import { mysqlSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
 import {
   columnsOf,
@@ -28,6 +28,9 @@ import {
   type ResultColumn,
   textLiteral,
 } from "./query/result_columns.ts";
+
+/** Keys in one statement of a lookup. More go into the next one. */
+const mysqlLookupKeys = 100;
 
 export const driver: LookupDriver<LookupOptions> = {
   check: (options, { log }) =>

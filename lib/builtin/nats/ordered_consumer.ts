@@ -14,16 +14,18 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Redialer } from "../../connector/connection/redialer.ts";
 import { Rest } from "../../connector/source/rest.ts";
 import { hasNatsCode, type Nats } from "./connection.ts";
-import {
-  natsConsumerIdleMs,
-  natsCounterIdleMs,
-  natsPullBytes,
-  natsPullMessages,
-  natsPullMs,
-} from "./limits.ts";
 import { nanosOf, type Position } from "./position.ts";
 import { noResponders } from "./publisher.ts";
 import { requirePullRight } from "./rights.ts";
+
+/** Messages, bytes and time of one pull from a stream. The next pull waits until all are taken. */
+export const natsPullMessages = 1_000;
+const natsPullBytes = 1024 * 1024;
+const natsPullMs = 1_000;
+/** Time without a pull after which NATS removes a consumer. Its reader then starts again. */
+const natsConsumerIdleMs = 15 * 60_000;
+/** Time after which NATS removes a consumer that only counts, if the source could not delete it. */
+const natsCounterIdleMs = 1_000;
 
 export interface StreamMessage extends Position {
   readonly message: Msg;

@@ -1,7 +1,9 @@
 /** Finds missing rights of a login without a change to any stream. */
 import { deniedSubject, missingRight, type Nats } from "./connection.ts";
-import { natsProbeMs } from "./limits.ts";
 import { includes, overlaps } from "./subjects.ts";
+
+/** Time for the answer to a request that tests a right. Without a refusal, the login has the right. */
+const natsProbeMs = 1_000;
 
 const userInfo = "$SYS.REQ.USER.INFO";
 

@@ -10,10 +10,12 @@ import type { NoteBroken } from "./broken_text.ts";
 import { type Signal, signals } from "./definition.ts";
 import { itemTypes } from "./items.ts";
 import { type Item, itemOf, joined } from "./joining.ts";
-import { otlpJoinedBytesMax } from "./limits.ts";
 import { requests } from "./messages.ts";
 import { faultOf, readAs, recordTypeOf } from "./protocol.ts";
 import { encode } from "./transcoding.ts";
+
+/** Bytes of the split records in one request of the sink. Further records get another request. */
+const otlpJoinedBytesMax = 1024 * 1024;
 
 export interface BatchRequest {
   /** Its records in the batch. */

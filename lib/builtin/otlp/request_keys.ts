@@ -2,11 +2,13 @@
  * Names the requests of a source that splits. A request of OTLP has no id, and an equal request can be
  * a retry or can have new events. Two successful requests share a key only if their content shows a retry.
  */
-import {
-  otlpOpenKeysMax,
-  otlpTimeNoiseNanos,
-  otlpUniqueTimes,
-} from "./limits.ts";
+
+/** A request with this many different times in milliseconds does not come twice by chance. */
+const otlpUniqueTimes = 10;
+/** Requests without a success whose keys a source keeps for their retries. It forgets the oldest. */
+const otlpOpenKeysMax = 10_000;
+/** A time this near to a millisecond counts as that millisecond. A sender that computes with doubles misses it. */
+const otlpTimeNoiseNanos = 512n;
 
 /** Collects the times of a request's items, and tells whether an equal request must be a retry. */
 export class Uniqueness {

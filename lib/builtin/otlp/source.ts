@@ -19,7 +19,6 @@ import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { grpcCoding } from "./grpc_coding.ts";
 import { httpReceiver, refusalReason } from "./http_receiver.ts";
 import { itemRecords } from "./items.ts";
-import { otlpDrainMs } from "./limits.ts";
 import {
   type Accept,
   countItems,
@@ -30,6 +29,12 @@ import {
   writeAnswer,
 } from "./protocol.ts";
 import { OpenKeys } from "./request_keys.ts";
+
+/**
+ * Time for the requests of a gRPC source that closes. Then it cuts its connections, before the
+ * router stops waiting.
+ */
+const otlpDrainMs = 1_000;
 
 export const driver: SourceDriver<OtlpSourceOptions> = {
   open(options, stage): Listener<Port> {

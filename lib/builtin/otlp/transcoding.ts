@@ -18,8 +18,10 @@ import {
   writeZigzag,
 } from "../../formats/typed_values.ts";
 import type { NoteBroken } from "./broken_text.ts";
-import { otlpValuesMax } from "./limits.ts";
 import { anyValue, type Field, type Message } from "./messages.ts";
+
+/** Values of a message that is decoded at once. A message with more is refused. */
+const otlpValuesMax = 4_000_000;
 
 /** A message as the JSON of OTLP has it. */
 export type Tree = { [jsonName: string]: unknown };

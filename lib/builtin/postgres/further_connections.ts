@@ -6,7 +6,11 @@
 import { systemClock } from "../../base/clock.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { connectionIdleMs } from "../../connector/connection/limits.ts";
-import { postgresRedialMs, postgresSpareConnections } from "./limits.ts";
+
+/** Pause after a server has refused a further connection of a mirror. Then the mirror asks again. */
+const postgresRedialMs = 60_000;
+/** Connections that a snapshot or a mirror leaves free below each limit of the server. It opens fewer of its own. */
+const postgresSpareConnections = 3;
 
 /** The number of further connections that leave room for others. */
 export const roomSql = `(select least(

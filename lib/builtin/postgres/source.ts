@@ -54,7 +54,6 @@ import {
   postgresSilenceMs,
   postgresStatementTimeoutMs,
   postgresStatusMs,
-  postgresTextWarningMs,
 } from "./limits.ts";
 import { joinDatabase, type PooledClient } from "./pool.ts";
 import {
@@ -87,6 +86,9 @@ import {
 import { StreamValues } from "./changes/stream_values.ts";
 import { WalStream } from "./wire/wal_stream.ts";
 import { unreadChanges } from "./changes/unread.ts";
+
+/** Time after a warning of text that is not UTF-8. Until then, more such text gets no warning. */
+const postgresTextWarningMs = 600_000;
 
 const selecting = selectDriver<SourceOptions>((options, { log }) =>
   postgresDialect(options, log)

@@ -5,7 +5,9 @@ import { bareHost } from "../../base/address_forms.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { Redialer } from "../../connector/connection/redialer.ts";
 import type { RedisOptions } from "./definition.ts";
-import { redisSilenceMs } from "./limits.ts";
+
+/** Time without an answer from Redis after which the connection is replaced. */
+const redisSilenceMs = 10_000;
 
 const needsOperator =
   /^(NOAUTH|WRONGPASS|NOPERM|WRONGTYPE|ERR (?!max number))|certificate|--allow-net|^URI malformed/i;

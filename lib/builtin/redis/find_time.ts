@@ -1,7 +1,6 @@
 /** Finds a time in a stream. An id from the clock of Redis begins with its millisecond. */
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { redisCountMs } from "./limits.ts";
 import type { Connection } from "./route.ts";
 import {
   beginning,
@@ -12,6 +11,9 @@ import {
   ownIdMax,
   passedBefore,
 } from "./stream_counts.ts";
+
+/** Time for a reset to count the entries after its time. Then it warns, and goes on without the count. */
+const redisCountMs = 5_000;
 
 export const uncounted =
   "The entries after that time were not counted, because they are too many or Redis is older than 7. If Redis deletes some before the source has caught up, no gap says so";

@@ -22,9 +22,12 @@ import {
   serverInfo,
 } from "./connection.ts";
 import { type RedisOptions, redisPort } from "./definition.ts";
-import { redisHopPauseMs, redisHopsMax } from "./limits.ts";
 import { addressOf, type Redirect, redirectOf } from "./redirect.ts";
 import { Sentinels } from "./sentinels.ts";
+
+/** Nodes of a Redis Cluster that one command tries, and the pause after the second. Then it fails. */
+const redisHopsMax = 16;
+const redisHopPauseMs = 50;
 
 /** Errors that any command would get. After another error, the server is used as a single one. */
 const refusesAll = /^(LOADING|BUSY|NOAUTH|DENIED|MASTERDOWN|ERR max number)/;

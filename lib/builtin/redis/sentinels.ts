@@ -6,8 +6,11 @@ import type { Redialer } from "../../connector/connection/redialer.ts";
 import { hostOf } from "../../connector/option.ts";
 import { isReply, nodeConnection } from "./connection.ts";
 import { type RedisOptions, redisPort } from "./definition.ts";
-import { redisSentinelAgeMs, redisSentinelPauseMs } from "./limits.ts";
 import { addressOf } from "./redirect.ts";
+
+/** Age of a Sentinel's answer. Then the next command asks again, or after the pause if none has answered. */
+const redisSentinelAgeMs = 1_000;
+const redisSentinelPauseMs = 10_000;
 
 export interface Primary {
   readonly address: string;

@@ -30,15 +30,16 @@ import {
   type RedisSinkOptions,
 } from "./definition.ts";
 import { writeEntry } from "./entry.ts";
-import {
-  redisEntryFieldsMax,
-  redisKeyBytes,
-  redisLargeBatchBytes,
-  redisRememberedKeys,
-  redisReplicaMs,
-} from "./limits.ts";
+import { redisEntryFieldsMax, redisRememberedKeys } from "./limits.ts";
 import { listOfLists, PackedList } from "./packed_list.ts";
 import { type Connection, joinRedis, redisConnection } from "./route.ts";
+
+/** Time for the replicas of Redis to confirm a batch. Then its records wait. */
+const redisReplicaMs = 1_000;
+/** A batch above this size and above half of Redis's memory is halved if Redis is out of memory. */
+const redisLargeBatchBytes = 256 * 1024;
+/** Estimated memory of one idempotency key. If all need more than half of Redis's memory, `apply` warns. */
+const redisKeyBytes = 160;
 
 /**
  * ARGV has the number of keys to remember, the length of the stream or 0, the records from `encoder`,

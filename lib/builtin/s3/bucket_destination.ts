@@ -20,14 +20,13 @@ import {
 import { Bucket, s3Error } from "./bucket.ts";
 import { bucketUrl, objectFormat, type S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
-import {
-  mergePartBytes,
-  removedKeysMax,
-  uploadPartsMax,
-  uploadsAtOnce,
-} from "./limits.ts";
+import { mergePartBytes, uploadsAtOnce } from "./limits.ts";
 import { countHeader, objectStore, removeAll } from "./object_store.ts";
 import { abortUploads, type HeldUpload, heldUpload } from "./upload.ts";
+
+/** S3 allows no more parts in an upload, and no more keys in a delete. Parts get larger, and deletes are split. */
+const uploadPartsMax = 10_000;
+const removedKeysMax = 1_000;
 
 export class BucketDestination implements Destination {
   readonly kind: string;

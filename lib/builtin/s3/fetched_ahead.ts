@@ -2,12 +2,12 @@
  * Fetches the starts of the next objects while the source reads the current one. The objects keep their
  * order. A fetch that fails is dropped, so the source meets each fault at the object's own turn.
  */
-import {
-  objectRangeBytes,
-  objectsAheadBytesMax,
-  objectsAheadMax,
-} from "./limits.ts";
+import { objectRangeBytes } from "./limits.ts";
 import type { ListedObject } from "./bucket.ts";
+
+/** Further objects whose first range is fetched during a read, and the bytes of these ranges. The rest waits. */
+export const objectsAheadMax = 8;
+export const objectsAheadBytesMax = 16 * 1024 * 1024;
 
 export interface Fetched {
   readonly object: ListedObject;

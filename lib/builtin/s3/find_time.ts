@@ -8,9 +8,11 @@ import type {
 import { Bucket, type ListedObject } from "./bucket.ts";
 import type { S3SourceOptions } from "./definition.ts";
 import { selectionOf } from "./key_selection.ts";
-import { resetListingMs } from "./limits.ts";
 import { listing } from "./object_choice.ts";
 import { ObjectCursor, scopeOf } from "./object_cursor.ts";
+
+/** Time for a reset to a time to list the objects. Then the reset fails. */
+const resetListingMs = 12_000;
 
 export async function findTime(
   options: S3SourceOptions,

@@ -16,11 +16,11 @@ import {
 } from "../../connector/files/read_spans.ts";
 import type { ListedObject } from "./bucket.ts";
 import { bucketUrl, type S3SourceOptions } from "./definition.ts";
-import {
-  objectsRemembered,
-  objectsRememberedMax,
-  objectsSkippedMax,
-} from "./limits.ts";
+import { objectsSkippedMax } from "./limits.ts";
+
+/** Objects that the cursor of an `s3` source names. Above the maximum, the oldest go into spans. */
+const objectsRemembered = 2_000;
+export const objectsRememberedMax = 2_500;
 
 export function scopeOf(options: S3SourceOptions): string[] {
   const { path, prefix, suffix } = options;

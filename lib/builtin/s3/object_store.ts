@@ -26,14 +26,12 @@ import {
 } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
-import {
-  mergedObjectBytesMax,
-  mergePartBytes,
-  uploadPartBytesMax,
-  uploadsAtOnce,
-} from "./limits.ts";
+import { mergePartBytes, uploadPartBytesMax, uploadsAtOnce } from "./limits.ts";
 import { keysOf, tableOf } from "./prefix_tables.ts";
 import { abortUploads, upload } from "./upload.ts";
+
+/** Bytes of an object that a merge reads. A larger object fails the merge. */
+const mergedObjectBytesMax = 256 * 1024 * 1024;
 
 /** The metadata of an object: the number of its records, and their digest. */
 export const countHeader = "x-amz-meta-conveyor-records";

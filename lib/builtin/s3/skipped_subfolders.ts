@@ -9,7 +9,9 @@ import { leftOut } from "../../base/problem.ts";
 import { isLeftover } from "../../formats/lake_names.ts";
 import type { ListedObject } from "./bucket.ts";
 import type { KeySelection } from "./key_selection.ts";
-import { subfoldersNamedMax } from "./limits.ts";
+
+/** Skipped subfolders that a warning names. It counts the objects of all. */
+const subfoldersNamedMax = 5;
 
 export class SkippedSubfolders {
   readonly #selection: KeySelection;

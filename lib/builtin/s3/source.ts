@@ -36,11 +36,7 @@ import { fitsUrl, type S3SourceOptions } from "./definition.ts";
 import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
 import { findTime } from "./find_time.ts";
 import { selectionOf } from "./key_selection.ts";
-import {
-  objectFailuresMax,
-  objectRangeBytes,
-  objectsListedMax,
-} from "./limits.ts";
+import { objectFailuresMax, objectRangeBytes } from "./limits.ts";
 import {
   adoptTablesAbove,
   allowNoMatch,
@@ -51,6 +47,9 @@ import {
 import { ObjectCursor, scopeOf, timeOf, versionOf } from "./object_cursor.ts";
 import { SkippedSubfolders } from "./skipped_subfolders.ts";
 import { foundInBucket } from "./table_store.ts";
+
+/** Unread objects that are kept from a listing. The next listing finds the newer ones. */
+const objectsListedMax = 10_000;
 
 interface Reading {
   readonly bucket: Bucket;

@@ -21,7 +21,9 @@ import type { HttpRequest } from "../../connector/http/http_client.ts";
 import { element, xmlText } from "../../connector/login/aws_xml.ts";
 import type { Retry } from "../file/drafts/destination.ts";
 import { type Bucket, errorName, isNotImplemented, s3Error } from "./bucket.ts";
-import { uploadAbortMs } from "./limits.ts";
+
+/** Time to abort an upload that has failed. Then the next upload of its key aborts it. */
+const uploadAbortMs = 2_000;
 
 type Call = Pick<HttpRequest, "signal" | "deadlineMs">;
 

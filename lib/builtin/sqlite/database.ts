@@ -19,12 +19,12 @@ import {
 } from "../../connector/files/granted_path.ts";
 import { requireDistinct } from "../../sql/lookup_options.ts";
 import { floatText } from "../../sql/spelling.ts";
-import {
-  sqliteLockPollMs,
-  sqliteLockWaitMs,
-  sqlitePageBytes,
-  sqliteStatementsMax,
-} from "./limits.ts";
+import { sqliteLockPollMs, sqliteLockWaitMs } from "./limits.ts";
+
+/** Prepared statements of a SQLite connection. With more, all are prepared again. */
+const sqliteStatementsMax = 200;
+/** The page of a new SQLite file. Larger pages need fewer system calls, but a small commit writes more. */
+const sqlitePageBytes = 16 * 1024;
 
 /** With `create`, the first write makes a missing file. */
 export type Access = "read" | "write" | "create";

@@ -19,9 +19,11 @@ import type { Rows } from "../../sql/rows.ts";
 import type { Column, Table } from "../../sql/table.ts";
 import { markedBlobStart } from "./blob_mark.ts";
 import type { Database } from "./database.ts";
-import { sqliteStatementValues } from "./limits.ts";
 import { exactNumber } from "./numbers.ts";
 import type { SqliteColumn } from "./table.ts";
+
+/** Values of one INSERT into SQLite. More go into the next statement, as a larger one is slower. */
+const sqliteStatementValues = 120;
 
 const notPlain = JsonFlag.Escapes | JsonFlag.NonAscii;
 

@@ -23,8 +23,10 @@ import {
   returnArrays,
 } from "./database.ts";
 import type { LookupOptions } from "./definition.ts";
-import { sqliteLookupSliceMs } from "./limits.ts";
 import { exactNumber } from "./numbers.ts";
+
+/** Time for which a lookup in SQLite runs queries in a row. Then the other stages of its Worker get a turn. */
+const sqliteLookupSliceMs = 20;
 
 export const driver: LookupDriver<LookupOptions> = {
   check: async (options, stage) => {

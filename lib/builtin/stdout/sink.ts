@@ -8,7 +8,11 @@ import { WriteQueue } from "../../connector/files/write_queue.ts";
 import { writeEncoded } from "../../connector/sink/write_encoded.ts";
 import { diskError, writeAll } from "../file/disk.ts";
 import type { StdoutOptions } from "./definition.ts";
-import { fullPipePauseMs, pipeBytes } from "./limits.ts";
+
+/** The pause of `stdout` before it writes to a full, non-blocking pipe again. */
+const fullPipePauseMs = 2;
+/** The largest write that a pipe of Linux never takes in part. */
+const pipeBytes = 4_096;
 
 /** All stages share the output. A pipe takes a large write in parts, which must not mix. */
 const queue = new WriteQueue();

@@ -1,7 +1,9 @@
 // Pure: no I/O, no clock, no randomness.
 /** Compares the records that a case expects with the records that arrived, and describes the difference. */
-import { caseDiffLinesMax } from "../../../clients/limits.ts";
 import { comparable, type Mapping, shown } from "./values.ts";
+
+/** Lines of the diff of one sink in a failed case. Further lines are only counted. */
+const caseDiffLinesMax = 40;
 
 /** Returns a field of a record that arrived. Undefined if the record does not have it. */
 export type Actual = (field: string) => unknown;

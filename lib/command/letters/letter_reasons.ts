@@ -1,6 +1,8 @@
 /** Sums up dead letters for people: their number, and the first reasons. */
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
-import { letterReasonsShown } from "../../../clients/limits.ts";
+
+/** Reasons of dead letters that `push` and `once` print. Further ones are only counted. */
+const letterReasonsShown = 5;
 
 export interface LetterReason {
   readonly stage: string;

@@ -14,13 +14,13 @@ import type { StartedRecords } from "../../router/start_records.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
-import {
-  letterFileLinesAtOnce,
-  lettersSampled,
-} from "../../../clients/limits.ts";
+import { letterFileLinesAtOnce } from "../../../clients/limits.ts";
 import { type FiledLetter, lettersIn, saveLetters } from "./letter_file.ts";
 import type { Letter, LetterMender } from "./letter_mender.ts";
 import { typesOf } from "./source_types.ts";
+
+/** The dead letters from which a replay infers the types of `types: infer`. */
+const lettersSampled = 1_000;
 
 /** Only a replay needs it. */
 const menderModule = new URL("./letter_mender.ts", import.meta.url);

@@ -6,7 +6,6 @@ import type {
   LetterSelection,
 } from "../../../clients/dead_letter_client.ts";
 import { writeForm } from "../../../clients/forms/write_form.ts";
-import { replayProgressMs } from "../../../clients/limits.ts";
 import {
   type ReplayJob,
   ReplayStatus,
@@ -18,6 +17,9 @@ import { flagWords } from "../once/next_steps.ts";
 import { type Column, rowsOf } from "../output.ts";
 import { type Holder, noLetter, onEachHolder } from "./holders.ts";
 import { selective } from "./selection.ts";
+
+/** Time between the lines in which `letters replay` shows its progress. */
+const replayProgressMs = 10_000;
 
 const jobType = schema.lookupType("conveyor.router.ReplayJob");
 

@@ -1,9 +1,11 @@
 /** Names the stage that limits a long run, once. */
 import { systemClock } from "../../base/clock.ts";
-import { limitNoteMs } from "../../once/limits.ts";
 import type { OnceProgress } from "../../once/once_run.ts";
 import { limitText } from "../../records/flow/limit/limit_reason.ts";
 import { clearLine } from "./progress_line.ts";
+
+/** A shorter run does not name the stage that limits it. */
+const limitNoteMs = 10_000;
 
 /** Returns a listener for the progress. Every long run has a limit, so one without advice gets no note. */
 export function limitNote(

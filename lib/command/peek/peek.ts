@@ -3,7 +3,7 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { peekRecordsMax } from "../../connector/limits.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
-import { catalogRowsMax, peekLineCharsMax } from "../../../clients/limits.ts";
+import { catalogRowsMax } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
 import { HiddenSecrets } from "../copy/hidden_secrets.ts";
 import { surroundings } from "../copy/surroundings.ts";
@@ -12,6 +12,9 @@ import { rowsOf } from "../output.ts";
 import { peekedSource } from "./peeked_source.ts";
 import { Sample } from "./sample.ts";
 import { firstTables } from "./set_tables.ts";
+
+/** Characters of a record that `peek` shows without `-o`. The rest is cut. */
+const peekLineCharsMax = 1_000;
 
 export async function peek(call: Call): Promise<void> {
   const { flags, session, say, show, note, fail } = call;

@@ -11,7 +11,7 @@ import { resolvedOptions } from "../../builtin/connector_options.ts";
 import type { PipelineTypes, Reader } from "../../connector/contract.ts";
 import type { NamedConnector } from "../../connector/defined_options.ts";
 import { loadDriver } from "../../hosting/worker/load_driver.ts";
-import { peekBytesMax, peekRecordsMax } from "../../connector/limits.ts";
+import { peekRecordsMax } from "../../connector/limits.ts";
 import { runKeys } from "../../connector/login/aws_run_keys.ts";
 import { InputProgress } from "../../connector/source/input_progress.ts";
 import { fieldTypes } from "../../sql/field_types.ts";
@@ -23,6 +23,9 @@ import { resolveConnector } from "../../hosting/stages/secrets.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
 import type { Record } from "../../../proto/messages/common.ts";
+
+/** Bytes of payloads after which `peek` reads no further record. */
+const peekBytesMax = 16 * 1024 * 1024;
 
 const stageName = { pipelineId: "peek", stageId: "peek" };
 

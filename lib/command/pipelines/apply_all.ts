@@ -2,7 +2,6 @@
  * Sends the pipelines of `apply` in waves, and the readers that must change together in one call. Reports each pipeline in
  * the order of the files.
  */
-import { applySlowWaveMs } from "../../../clients/limits.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
 import { applied, plansOnce } from "../../apply/applied.ts";
@@ -25,6 +24,9 @@ import { Plan } from "../../plan/plan.ts";
 import type { Call } from "../command.ts";
 import { pacedWaves, waveSizes } from "./apply_waves.ts";
 import { changeOptions } from "./pipelines.ts";
+
+/** After a wave that has taken longer, `apply` sends fewer pipelines at once. */
+const applySlowWaveMs = 1_000;
 
 /** Returns the pipelines that the router has accepted. Pruned readers stop together with the others. */
 export async function applyAll(

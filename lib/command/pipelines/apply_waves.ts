@@ -9,10 +9,6 @@
  *   e: was: old                  wave 3, because a rename goes alone
  */
 import { resolve } from "node:path";
-import {
-  applyFirstWavePipelines,
-  applyWaveStagesMax,
-} from "../../../clients/limits.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import type { Clock } from "../../base/clock.ts";
 import { hasReference } from "../../connector/references/secret_references.ts";
@@ -24,6 +20,11 @@ import {
 import { sinkNames } from "../../plan/edits/effects.ts";
 import { workOf } from "../../plan/edits/renames.ts";
 import type { Plan } from "../../plan/plan.ts";
+
+/** Stages of the pipelines that `apply` sends at once. The router checks all of them at the same time. */
+const applyWaveStagesMax = 64;
+/** Pipelines that `apply` sends at once, until it knows how fast the router is. */
+const applyFirstWavePipelines = 4;
 
 /** What the new and the stored version of a pipeline use. */
 interface Footprint {

@@ -1,10 +1,11 @@
 // Pure
 /** The difference between two texts, for people. */
-import {
-  diffCellsMax,
-  diffContextLines,
-  diffLineCharsMax,
-} from "../../../clients/limits.ts";
+
+/** Equal lines around a change in `apply --diff`, and the length of a line. A longer one is cut. */
+const diffContextLines = 3;
+export const diffLineCharsMax = 200;
+/** Changed lines before, times changed lines after. Above it, a diff replaces all of them. */
+const diffCellsMax = 4_000_000;
 
 /** Changed lines begin with "-" or "+". A few equal lines surround them, and "@@" marks a jump. */
 export function lineDiff(before: string, after: string): string[] {

@@ -19,11 +19,6 @@ import {
 } from "../../router/router_parts.ts";
 import type { RouterServer } from "../../router/router_server.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
-import {
-  serveStartTries,
-  watchLookMs,
-  watchRetryLooks,
-} from "../../../clients/limits.ts";
 import { readText } from "../../apply/files.ts";
 import {
   hasNoPipelines,
@@ -38,6 +33,13 @@ import type { ApplyRun } from "../../apply/apply_run.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { serveAuthor } from "./removals.ts";
 import { ServedIds } from "./served_ids.ts";
+
+/** Tries of a starting `serve`, a look apart, while its cluster cannot take a pipeline yet. Then the file counts as refused. */
+const serveStartTries = 30;
+/** Pause between two looks of `serve` at its files. */
+const watchLookMs = 1_000;
+/** Looks after which `serve --watch` tries refused files again, although they have not changed. */
+const watchRetryLooks = 30;
 
 export interface FilesOptions {
   /** Without a path there are no files, which matters only to `disablesRemoved`. */

@@ -9,11 +9,6 @@ import {
   transformService,
 } from "../../../proto/services.ts";
 import {
-  checkBatchBytesMax,
-  checkBatchRecordsMax,
-  checkSmallBatchRecords,
-} from "../../../clients/limits.ts";
-import {
   judgeAnswer,
   judgeBadRecord,
   judgeVariant,
@@ -42,6 +37,12 @@ import {
   streamFault,
   type Trial,
 } from "./trial.ts";
+
+/** `check-service` tries a stated batch size up to this one. A larger batch needs `--full-batch`. */
+const checkSmallBatchRecords = 32;
+/** The largest batch of `check-service`, if a service states a larger one. */
+const checkBatchRecordsMax = 10_000;
+const checkBatchBytesMax = 1024 * 1024;
 
 /** Above 32 bits, above the integers of a double, and above a signed 64-bit integer. */
 const largeNumbers = [2n ** 32n + 11n, 2n ** 53n + 13n, 2n ** 63n + 15n];

@@ -3,16 +3,8 @@
 /** Records in one message of a durable buffer, and their bytes. A larger record goes alone. */
 export const bufferMessageRecords = 1_000;
 export const bufferMessageBytes = 1024 * 1024;
-/** Bytes in a buffer. Then sources wait. */
-export const bufferStoredBytes = 1024 * 1024 * 1024;
-/** Partitions of a buffer. More are refused. */
-export const bufferPartitionsMax = 64;
-/** Time for which a buffer can keep settled records. A longer `keep` is refused. */
-export const bufferKeepMsMax = 3_650 * 24 * 3_600_000;
 /** Time between deletions of settled records from a buffer. */
 export const bufferTrimMs = 250;
 /** A buffer drops a repeat within this time and number of records. A later one reaches the sinks. */
 export const bufferRepeatMs = 60_000;
 export const bufferRepeatKeys = 100_000;
-/** A buffer does not look for repeats of records with a longer idempotency key. */
-export const bufferRepeatKeyBytesMax = 512;

@@ -2,13 +2,14 @@
 import type { BufferOptions } from "../definition.ts";
 import type { Facts } from "../facts.ts";
 import { duration, type Field, flag, integer, optional } from "../option.ts";
-import {
-  bufferKeepMsMax,
-  bufferMessageBytes,
-  bufferMessageRecords,
-  bufferPartitionsMax,
-  bufferStoredBytes,
-} from "./limits.ts";
+import { bufferMessageBytes, bufferMessageRecords } from "./limits.ts";
+
+/** Bytes in a buffer. Then sources wait. */
+const bufferStoredBytes = 1024 * 1024 * 1024;
+/** Partitions of a buffer. More are refused. */
+const bufferPartitionsMax = 64;
+/** Time for which a buffer can keep settled records. A longer `keep` is refused. */
+const bufferKeepMsMax = 3_650 * 24 * 3_600_000;
 
 export function partitionsField(byDefault: number, use: string): Field<number> {
   return optional(

@@ -12,7 +12,10 @@
 import { grown } from "../../../proto/record_ids.ts";
 import { crc32cIn } from "../../base/crc32c.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
-import { bufferRepeatKeyBytesMax, bufferRepeatMs } from "./limits.ts";
+import { bufferRepeatMs } from "./limits.ts";
+
+/** A buffer does not look for repeats of records with a longer idempotency key. */
+const bufferRepeatKeyBytesMax = 512;
 
 /** Keeps two generations of keys, each with the checksum of its payload, and drops the older one whole. */
 export class RecentKeys {

@@ -3,7 +3,9 @@
  * also take hours, so that a pool would starve the others: a turn ends with its call, or after `dialTurnMs`.
  */
 import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
-import { dialTurnMs } from "./limits.ts";
+
+/** Time for which a query's pass or an HTTP request counts against the bound of its server. Then the next one starts beside it. */
+export const dialTurnMs = 2_000;
 
 interface Server {
   turns: number;

@@ -9,17 +9,17 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import {
-  connectionIdleMs,
-  poolConnectionsMax,
-  poolQuickMs,
-  poolRedialMs,
-  poolWaitShare,
-  pulseLookMs,
-} from "./limits.ts";
+import { connectionIdleMs, poolConnectionsMax, pulseLookMs } from "./limits.ts";
 import { nextTurn, type Usage } from "./pool_turn.ts";
 import type { Pulse } from "./pulse.ts";
 import { Shared } from "./shared.ts";
+
+/** Time for a quick call. After a longer one, its stage gets no spare connection until a call is quick again. */
+const poolQuickMs = 1_000;
+/** The share of its time that a call waits for a connection. Then it fails as in an outage. */
+const poolWaitShare = 0.5;
+/** Pause after the server has refused a further connection. Meanwhile calls share the open ones. */
+const poolRedialMs = 1_000;
 
 export interface Pooled {
   /** Notes each answer of the server. */

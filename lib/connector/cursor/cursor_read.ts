@@ -21,14 +21,15 @@ import {
   numberAfter,
   type SavedCursor,
 } from "./cursor_store.ts";
-import {
-  cursorLagRecordsMax,
-  cursorNumbers,
-  cursorSaveMs,
-  cursorSavesPerSecond,
-  cursorSaveWaitMs,
-} from "./limits.ts";
+import { cursorNumbers, cursorSaveMs } from "./limits.ts";
 import type { Rewind } from "./rewind.ts";
+
+/** Time for the cluster to store a cursor. Then the read waits for that, so that a fault repeats no more records. */
+const cursorSaveWaitMs = 1_000;
+/** Saves of all cursors in a thread. With many busy partitions, the pauses get longer. */
+const cursorSavesPerSecond = 500;
+/** Records after the oldest unsettled one of a read with cursors. At this number the read waits. */
+export const cursorLagRecordsMax = 100_000;
 
 export interface CursorReadParts {
   readonly source: Pick<CursorSource, "stored">;

@@ -19,20 +19,23 @@ import {
 import type { StageContext } from "../contract.ts";
 import { digest } from "../digest.ts";
 import { isOutage } from "../sink/unknown_fault.ts";
-import {
-  mergeAttemptsMax,
-  mergeCloseMs,
-  mergeCollectedFilesMax,
-  mergedFilesMax,
-  mergedFooterBytes,
-  mergeLastRetryMsMax,
-  mergeReadBytesMax,
-  mergeReadFilesMax,
-  mergeRetryMs,
-  mergeRetryMsMax,
-  mergeWaitingFilesMax,
-} from "./limits.ts";
+import { mergeCloseMs, mergeRetryMs, mergeRetryMsMax } from "./limits.ts";
 import type { MergeOptions } from "./parquet_options.ts";
+
+/** They are also merged at this number, which S3 deletes in one request, and at this size of their footers. */
+const mergedFilesMax = 1_000;
+const mergedFooterBytes = 16 * 1024 * 1024;
+/** Files of all partitions that collect for a merge. Then the files of the oldest partition are merged. */
+const mergeCollectedFilesMax = 100_000;
+/** The same, together with the files of merges that wait for their turn. A further file stays as it is. */
+const mergeWaitingFilesMax = 200_000;
+/** Small files that a merge reads at the same time, and their bytes. A larger file is read alone. */
+const mergeReadFilesMax = 16;
+const mergeReadBytesMax = 8 * 1024 * 1024;
+/** Attempts of a merge. Then its files stay as they are. */
+export const mergeAttemptsMax = 5;
+/** The longest pause while `once` waits for the last merges. */
+export const mergeLastRetryMsMax = 4_000;
 
 /** The folder or the prefix of a sink. A path that a sink has added must never get other records. */
 export interface MergeStore {

@@ -16,7 +16,9 @@ import type { DataType } from "../../table/data_type.ts";
 import { TypeSample } from "../../table/inference.ts";
 import { writeTyped } from "../../table/typed_json.ts";
 import { folderColumnsName } from "../sink/folder_fields.ts";
-import { folderColumnsMax } from "./limits.ts";
+
+/** Names of columns in folders whose types a source infers. Further columns are texts. */
+const folderColumnsMax = 100;
 
 /** The name and the value of each folder, decoded. */
 export type Pairs = ReadonlyMap<string, string>;

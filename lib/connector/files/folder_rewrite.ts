@@ -19,11 +19,12 @@ import {
   type StoredFile,
 } from "./folder_store.ts";
 import { listFolder, sampleOf, withFacts } from "./folder_survey.ts";
-import {
-  listedFilesMax,
-  rewrittenBytesMax,
-  rewrittenFilesMax,
-} from "./limits.ts";
+import { listedFilesMax } from "./limits.ts";
+
+/** Parquet files of a folder that a sink with `rewrite: true` lists. With more, it rewrites none of them. */
+const rewrittenFilesMax = 500_000;
+/** Bytes of the files that need a wider schema. With more, only `rewrite: true` rewrites them. */
+export const rewrittenBytesMax = 1024 * 1024 * 1024;
 
 const uneven = "Parquet files of one folder have different columns";
 const byName = "Query the folder with DuckDB's union_by_name";

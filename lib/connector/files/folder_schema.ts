@@ -38,8 +38,11 @@ import {
   sampleOf,
   withFacts,
 } from "./folder_survey.ts";
-import { listedFilesMax, sharedSchemaCharsMax } from "./limits.ts";
+import { listedFilesMax } from "./limits.ts";
 import type { Partition } from "./partitions.ts";
+
+/** Characters of a folder's schema in the cluster. Routers learn a larger schema from the files, at their start. */
+const sharedSchemaCharsMax = 256 * 1024;
 
 export interface FolderSettings {
   /** The folder, or the bucket and the prefix. */

@@ -7,8 +7,14 @@ import {
   type FolderStore,
   type StoredFile,
 } from "./folder_store.ts";
-import { filesPerEmptyPage, footersAtOnce, sampledFilesMax } from "./limits.ts";
 import { isFolderOf, type Partition } from "./partitions.ts";
+
+/** A page of a listing that has none of the sink's files counts as this many of them. */
+const filesPerEmptyPage = 100;
+/** Files whose footers a sink reads at its start. It reads the others only if these differ. */
+const sampledFilesMax = 32;
+/** Footers that are read at the same time. */
+const footersAtOnce = 8;
 
 export interface Listing {
   /** The newest file is first. */

@@ -13,12 +13,13 @@ import { recordsOf } from "../../data/block_records.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
 import type { LineMaker, Position, RowEnd } from "../../formats/row.ts";
 import type { ReadRows } from "../contract.ts";
-import {
-  blockBytes,
-  blockBytesMin,
-  runPauseRows,
-  runRowsMin,
-} from "./limits.ts";
+
+/** Bytes of the records that a block of a file stands for. Fewer than the least, between other rows, go as records. */
+const blockBytes = 1024 * 1024;
+const blockBytesMin = 128 * 1024;
+/** If fewer plain rows come between two doubtful rows, the next rows go as records without a try. */
+const runRowsMin = 10;
+const runPauseRows = 100;
 
 /** All that a cursor needs of a row. `start` and `length` describe its last line. */
 export interface RowMark extends Position {

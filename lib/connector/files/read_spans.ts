@@ -6,7 +6,11 @@
  *
  * The cluster stores the text, so later versions must read it: `;FROM.LENGTH.COUNT.SUM` for each span.
  */
-import { readSpanEntries, readSpansMax } from "./limits.ts";
+
+/** Spans of time in which a cursor has older files or objects. With more, two small ones are joined. */
+export const readSpansMax = 256;
+/** Files or objects of a new span. A later time starts the next span. */
+const readSpanEntries = 16;
 
 /** One content of a file or object. */
 export interface Entry {

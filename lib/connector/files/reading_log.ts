@@ -10,7 +10,9 @@ import {
 } from "../../formats/cells/given_types.ts";
 import type { Habit, Reading } from "../../formats/cells/readings.ts";
 import { typedColumnsMax } from "../../formats/limits.ts";
-import { namedColumnsMax } from "./limits.ts";
+
+/** Columns that a message about their reading names. It counts the others. */
+const namedColumnsMax = 12;
 
 type Place = { readonly [name: string]: string };
 type Readings = ReadonlyMap<string, Reading>;

@@ -2,7 +2,9 @@
 import { quote } from "../../base/errors.ts";
 import { guess, ofSource } from "../../base/problem.ts";
 import type { StageContext } from "../contract.ts";
-import { unlikeTablesMax } from "./limits.ts";
+
+/** Warnings of one source about inputs with other columns. Further inputs are not named. */
+const unlikeTablesMax = 10;
 
 export interface InputTable {
   /** JSON and text have none. */

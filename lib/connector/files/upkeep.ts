@@ -6,12 +6,11 @@ import { pause } from "../../base/pause.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import type { StageContext } from "../contract.ts";
 import { isOutage } from "../sink/unknown_fault.ts";
-import {
-  mergeCloseMs,
-  mergeRetryMsMax,
-  upkeepPauseFactor,
-  upkeepPauseMs,
-} from "./limits.ts";
+import { mergeCloseMs, mergeRetryMsMax } from "./limits.ts";
+
+/** The pause before a sink rewrites or joins files. It is also this many times as long as that work last took. */
+const upkeepPauseMs = 1_000;
+const upkeepPauseFactor = 9;
 
 export class Upkeep {
   /** What the work does, for messages: "rewrite its earlier files". */

@@ -23,11 +23,10 @@ import { Shared, type SharedHandle } from "../connection/shared.ts";
 import { type Answer, answerError, isTemporary } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
 import { HttpPool } from "./http_pool.ts";
-import {
-  httpAnswerBytesMax,
-  httpRequestMs,
-  httpRequestsAtOnceMax,
-} from "./limits.ts";
+import { httpAnswerBytesMax, httpRequestMs } from "./limits.ts";
+
+/** Requests of a Worker that are open at one server, and younger than `dialTurnMs`. Further requests wait. */
+const httpRequestsAtOnceMax = 512;
 
 export interface HttpRequest {
   readonly method?: string;

@@ -22,14 +22,7 @@ import { inTime, nextTurn, pause } from "../../base/pause.ts";
 import type { Backlog } from "../backlog.ts";
 import type { ValuesOf } from "../option.ts";
 import type { listenFields } from "./http_options.ts";
-import {
-  answerSendMs,
-  lastAnswersMs,
-  rebindMs,
-  renewalLullMs,
-  renewalLullsMax,
-  requestBodyMs,
-} from "./limits.ts";
+import { lastAnswersMs, requestBodyMs } from "./limits.ts";
 import {
   mayRelay,
   PortRelay,
@@ -37,6 +30,15 @@ import {
   relayedAddress,
 } from "./port_relay.ts";
 import { RequestBodies } from "./request_bodies.ts";
+
+/** Time for the runtime to send an answer that is ready, before the connections are cut. */
+const answerSendMs = 10;
+/** Time without a new request, after which a port changes its certificate. It covers a handshake with a distant sender. */
+const renewalLullMs = 300;
+/** The most such times for which a port holds its answers back. Then it changes the certificate without a lull. */
+const renewalLullsMax = 5;
+/** Time for the runtime to free a port for its next server. Then the renewal fails, and is tried again. */
+const rebindMs = 2_000;
 
 type PortOptions = ValuesOf<typeof listenFields>;
 type Answer = (request: Request) => Promise<Response>;

@@ -10,7 +10,12 @@
 import type { LastingServer } from "../../base/lasting_server.ts";
 import { inTime, pause } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
-import { acceptPauseMs, lastAnswersMs, relayBufferBytes } from "./limits.ts";
+import { lastAnswersMs } from "./limits.ts";
+
+/** Bytes that a relay holds for each direction of a connection. Further bytes wait in the socket. */
+const relayBufferBytes = 16 * 1024;
+/** Pause of a relay that cannot accept, as when the process has too many open files. Senders wait meanwhile. */
+const acceptPauseMs = 50;
 
 /** The address for a server behind a relay. */
 export const relayedAddress = { hostname: "127.0.0.1", port: 0 } as const;

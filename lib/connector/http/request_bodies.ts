@@ -4,12 +4,11 @@ import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import { Backlog } from "../backlog.ts";
 import { joined } from "../connection/node_buffer.ts";
-import {
-  openRequestBytesMax,
-  requestBodyMs,
-  smallBodyBytesMax,
-} from "./limits.ts";
+import { openRequestBytesMax, requestBodyMs } from "./limits.ts";
 import { decompressor, RefusedRequest, tooLarge } from "./refused_request.ts";
+
+/** Declared bytes of a body that is read in one piece. A larger body is counted as it arrives. */
+export const smallBodyBytesMax = 32 * 1024;
 
 /** A body that has not arrived yet. */
 interface Upload {

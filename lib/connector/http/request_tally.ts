@@ -7,7 +7,9 @@ import type {
   RefusalReason,
   RequestReport,
 } from "../listener_contract.ts";
-import { requestReportMs } from "./limits.ts";
+
+/** The least time between two reports of a source about its requests. */
+const requestReportMs = 1_000;
 
 /**
  * Who may have made a refused request. A `familiar` sender knows the source, as it shows with the header of

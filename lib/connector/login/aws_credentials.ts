@@ -22,12 +22,14 @@ import {
   roleUrl,
 } from "./aws_options.ts";
 import { element } from "./aws_xml.ts";
-import {
-  awsAnswerBytesMax,
-  awsRenewEarlyMs,
-  awsRenewPauseMs,
-  awsRequestMs,
-} from "./limits.ts";
+import { awsRequestMs } from "./limits.ts";
+
+/** The keys of an AWS role are renewed this long before they expire, or at half of a shorter life. */
+const awsRenewEarlyMs = 300_000;
+/** Pause after a renewal has failed. The old keys are used until they expire. */
+const awsRenewPauseMs = 15_000;
+/** Bytes of an answer from the endpoint of a role, and of a token file. More are refused. */
+const awsAnswerBytesMax = 64 * 1024;
 
 export class AwsCredentials {
   readonly #login: AwsLogin;

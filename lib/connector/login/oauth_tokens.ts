@@ -14,14 +14,17 @@ import {
   membersOf,
 } from "../http/http_answer.ts";
 import { HttpClient } from "../http/http_client.ts";
-import {
-  tokenAnswerBytesMax,
-  tokenRenewalWaitMs,
-  tokenRequestMs,
-  tokenRetryMs,
-  tokenUnknownLifeMs,
-} from "./limits.ts";
 import type { OAuthOptions } from "./oauth_option.ts";
+
+/** Time and bytes of the answer to a request for an OAuth token. Then the request fails. */
+const tokenRequestMs = 10_000;
+const tokenAnswerBytesMax = 256 * 1024;
+/** Time that a caller waits for a renewal while the previous token is valid. Then it uses that token. */
+const tokenRenewalWaitMs = 1_000;
+/** Time between two renewals of a token that has not expired, after a failure or a refusal. */
+export const tokenRetryMs = 10_000;
+/** Time after which a token without `expires_in` is renewed. */
+const tokenUnknownLifeMs = 5 * 60_000;
 
 /** Both times are on the monotonic clock. */
 export interface Token {

@@ -2,9 +2,12 @@
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { fieldNamed } from "../../data/field.ts";
-import { nameValueCharsMax, rememberedNamesMax } from "./limits.ts";
+import { nameValueCharsMax } from "./limits.ts";
 import { recordValue } from "./record_values.ts";
 import { templateOf } from "./template.ts";
+
+/** The names whose values a stage remembers, to find other values with the same name. It forgets the oldest. */
+const rememberedNamesMax = 10_000;
 
 /** The name for record `i`. Throws InvalidArgument. */
 export type NameOf = (batch: BatchView, i: number) => string;

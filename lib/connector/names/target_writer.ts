@@ -22,13 +22,7 @@ import type {
 import { unknownFault } from "../sink/unknown_fault.ts";
 import { encodingFault, failureAt } from "../sink/write_encoded.ts";
 import type { SnapshotTable } from "../snapshot.ts";
-import {
-  openTargetsMax,
-  sharingTargetsMax,
-  targetsTimeShare,
-  togetherRecordsMax,
-  togetherTargetsMax,
-} from "./limits.ts";
+import { sharingTargetsMax } from "./limits.ts";
 import { OpenTargets } from "./open_targets.ts";
 import {
   isRecordTemplate,
@@ -38,6 +32,14 @@ import {
 } from "./record_names.ts";
 import { hasPlaceholder } from "./template.ts";
 import { WrongTarget } from "./wrong_target.ts";
+
+/** The tables, files or folders that one stage keeps open. The target that was idle longest is closed. */
+export const openTargetsMax = 64;
+/** The tables of a batch that share a transaction, and the records of each. A table with more gets its own. */
+const togetherTargetsMax = 100;
+const togetherRecordsMax = 5_000;
+/** After this share of the time for a write, the other targets of the batch wait for the next write. */
+const targetsTimeShare = 0.5;
 
 export interface Targets<Options> {
   readonly naming: Naming;

@@ -8,8 +8,14 @@
  *   cursor 8, run { Tuesday, cursor 9 }    after a crash it runs, because the cursors differ
  *   cursor 9, run { Tuesday, cursor 9 }    the source waits for Wednesday
  */
-import { frequentRunMs, frequentRunSaveMs, idleRunSaveMs } from "./limits.ts";
 import type { Schedule } from "./schedule.ts";
+
+/** Runs that are at most this far apart are frequent. The cluster does not store each of them. */
+const frequentRunMs = 10_000;
+/** Time after which a frequent run is stored again. */
+const frequentRunSaveMs = 60_000;
+/** The same if the cursor has not moved, so that idle sources cost the cluster almost nothing. */
+const idleRunSaveMs = 900_000;
 
 /** In the memory of the stage: a `LastRun`, as JSON. Later versions must read this form. */
 export const lastRunName = "last-run";

@@ -24,8 +24,14 @@ import {
   type RunEnd,
   triggerName,
 } from "./last_run.ts";
-import { longRunMs, runSaveRetryMs, scheduleLookMs } from "./limits.ts";
 import type { Schedule } from "./schedule.ts";
+
+/** Pause after the cluster could not store a run. The source goes on meanwhile. */
+const runSaveRetryMs = 2_000;
+/** Longest pause of a waiting source. It then looks at the clock, which may have jumped. */
+const scheduleLookMs = 30_000;
+/** A run that takes this long is stored with its duration. */
+const longRunMs = 60_000;
 
 export interface TimedWork {
   /** Reads once. If it has records, it must end with a new cursor. */

@@ -20,9 +20,11 @@ import { InvalidJson, Misfit } from "../../formats/misfit.ts";
 import type { ReadRecords, SourceEvent } from "../contract.ts";
 import type { Facts } from "../facts.ts";
 import { mayHaveIdHeaders, metadataIn, takeIdHeaders } from "./framing.ts";
-import { decodedEventBytes } from "./limits.ts";
 import type { PartDecoder } from "./part_decoder.ts";
 import { RefusedRequest } from "../http/refused_request.ts";
+
+/** Bytes of decoded keys and values that are passed on together. More go into the next batch. */
+const decodedEventBytes = 2 * 1024 * 1024;
 
 export interface Decoders {
   readonly key: PartDecoder | undefined;

@@ -14,12 +14,7 @@ import {
 import { InvalidSchema, Misfit } from "../../formats/misfit.ts";
 import type { PipelineTypes, StageContext } from "../contract.ts";
 import { readSchemaId } from "./framing.ts";
-import {
-  registryLagMs,
-  registryLagPauseMs,
-  schemaFaultAgeMs,
-  schemasCachedMax,
-} from "./limits.ts";
+import { registryLagMs } from "./limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import { isLocal, mappingOf, type SchemaChoice } from "./options.ts";
 import {
@@ -31,6 +26,13 @@ import {
 import { changesData, readRules, refuseRules, type Rule } from "./rules.ts";
 import { refuseSkipped, skippedFieldWarning } from "./skipped_fields.ts";
 import type { SubjectOf } from "./subjects.ts";
+
+/** Schemas that a source remembers for its keys, and for its values, counted for each topic. Then it forgets the oldest. */
+const schemasCachedMax = 4_000;
+/** Time that a source remembers that an id has no usable schema. Then it asks the registry again. */
+const schemaFaultAgeMs = 1_000;
+/** After a message has waited in vain for the registry, no message waits for this time. */
+const registryLagPauseMs = 30_000;
 
 export interface DecoderParts {
   readonly choice: SchemaChoice;

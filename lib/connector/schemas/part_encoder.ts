@@ -8,12 +8,14 @@ import {
 } from "../../formats/message_codec.ts";
 import type { StageContext } from "../contract.ts";
 import { framed } from "./framing.ts";
-import { latestSchemaAgeMs } from "./limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import { isLocal, mappingOf, type SchemaChoice } from "./options.ts";
 import type { Registry } from "./registry.ts";
 import { changesData, type Rule } from "./rules.ts";
 import { checkWriteRules } from "./subjects.ts";
+
+/** Age of the latest version of a subject in a sink. Then the next write asks for it again. */
+const latestSchemaAgeMs = 60_000;
 
 export class PartEncoder {
   readonly #choice: SchemaChoice;

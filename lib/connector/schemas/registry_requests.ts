@@ -8,8 +8,11 @@ import {
   membersOf,
 } from "../http/http_answer.ts";
 import { HttpClient, urlBelow } from "../http/http_client.ts";
-import { registryRequestMs, schemaBytesMax } from "./limits.ts";
+import { schemaBytesMax } from "./limits.ts";
 import type { RegistryOptions } from "./options.ts";
+
+/** Time for an answer of a schema registry. Then it counts as down. */
+const registryRequestMs = 10_000;
 
 /** The parts of the registry's answers. */
 export interface Entry {

@@ -2,14 +2,16 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { BatchPolicy } from "../../../proto/messages/router.ts";
 import { durationOf } from "../../base/wire_time.ts";
-import {
-  bulkBatchBytes,
-  bulkBatchRecords,
-  mergedBatchShare,
-  parquetBatchBytes,
-  parquetBatchRecords,
-  parquetLingerMs,
-} from "./limits.ts";
+
+/** Records and bytes of a batch for `file`, `s3` and `clickhouse`. More go into the next batch. */
+const bulkBatchRecords = 10_000;
+const bulkBatchBytes = 16 * 1024 * 1024;
+/** The same for Parquet, whose readers are slow with small files, and the time that a batch waits. */
+export const parquetBatchRecords = 80_000;
+export const parquetBatchBytes = 24 * 1024 * 1024;
+const parquetLingerMs = 10_000;
+/** With `merge`, a batch has this share of these records and bytes. */
+const mergedBatchShare = 0.5;
 
 export function bulkBatch(
   lingerMs: number,

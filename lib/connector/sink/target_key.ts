@@ -3,8 +3,10 @@ import type { Log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import type { StageMemory } from "../contract.ts";
 import { digest } from "../digest.ts";
-import { targetKeyWaitMs } from "../limits.ts";
 import type { TargetKeys } from "../target_keys.ts";
+
+/** Time that a write waits until the cluster has stored the key of its target. Then the write goes on. */
+const targetKeyWaitMs = 250;
 
 /** The name of the text in the memory of the stage. Each router reads it there. */
 export const targetKeyName = "target key";

@@ -2,7 +2,11 @@
 import { systemClock } from "../../base/clock.ts";
 import { pause } from "../../base/pause.ts";
 import type { ReadStart } from "../contract.ts";
-import { blockedMs, heldLookMs } from "./limits.ts";
+
+/** Pause between two looks of a source that its pipeline holds back. If its query blocks another session, it ends the query. */
+export const heldLookMs = 2_000;
+/** Time for which a pipeline takes and settles nothing. Then its source leaves a slot, a binlog, or a query with `cursor`. */
+const blockedMs = 15_000;
 
 export interface Hold {
   /** The time for which the pipeline has taken no event, and has settled no record. */

@@ -1,7 +1,9 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds the age of a lag from the times of its measurements, so it needs no clock of a server. */
 import type { Distance } from "../lag.ts";
-import { lagSamplesMax } from "./limits.ts";
+
+/** Ends of its server's data that a lagging source remembers with their times. With more, it forgets half. */
+export const lagSamplesMax = 1_000;
 
 export class LagAge {
   /** The ends that the pipeline has not reached, and when each was first seen. */

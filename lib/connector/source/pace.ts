@@ -7,7 +7,12 @@
  * writer probably waits for each of its records, so the source stops resting.
  */
 import type { Crowd } from "./crowd.ts";
-import { paceBurstBatches, paceOffMs, paceUselessRestsMax } from "./limits.ts";
+
+/** Batches that a source sends at once after a quiet time. Then it keeps its pace. */
+export const paceBurstBatches = 8;
+/** Rests in a row that collect no second record. Then the source does not rest for this time. */
+const paceUselessRestsMax = 4;
+const paceOffMs = 3_000;
 
 export class Pace {
   readonly #intervalMs: number;

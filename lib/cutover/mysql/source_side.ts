@@ -7,12 +7,13 @@ import {
 } from "../../builtin/mysql/changes/selection.ts";
 import { Connection, quoted } from "../../builtin/mysql/connection.ts";
 import { isServerError, serverFault } from "../../builtin/mysql/faults.ts";
-import {
-  mysqlCutoverIdleSeconds,
-  mysqlCutoverLockSeconds,
-} from "../../builtin/mysql/limits.ts";
 import type { SourceOptions } from "../../builtin/mysql/source_definition.ts";
 import { WrittenTables } from "./written_tables.ts";
+
+/** Time that `cutover` waits for the lock of a table. Then the step fails. */
+const mysqlCutoverLockSeconds = 60;
+/** Time that the connection of `cutover` may be idle, as while the target builds an index. */
+const mysqlCutoverIdleSeconds = 7 * 24 * 3600;
 
 /** A table in a database of the pipeline. */
 export interface FoundTable extends TableName {

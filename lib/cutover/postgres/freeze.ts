@@ -3,9 +3,11 @@ import type { Freezing } from "../move.ts";
 import { identifier } from "../../sql/clauses.ts";
 import { type Sql, withDatabase } from "../../builtin/postgres/database.ts";
 import type { SourceOptions } from "../../builtin/postgres/definition.ts";
-import { cutoverSessionEndMs } from "./limits.ts";
 import { loginPlanOf } from "../../builtin/postgres/login/login_plan.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
+
+/** Time that the freeze waits for a session of the source to end. */
+const cutoverSessionEndMs = 1_000;
 
 const setting = "default_transaction_read_only";
 /** The server keeps this spelling, which tells a freeze from an operator's own setting. */

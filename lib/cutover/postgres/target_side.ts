@@ -17,8 +17,10 @@ import {
 } from "../../builtin/postgres/mirror/application_settings.ts";
 import { hasTable } from "../../builtin/postgres/mirror/ledger_tables.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
-import { cutoverDeadlocksMax } from "./limits.ts";
 import { valueSettings } from "./source_side.ts";
+
+/** Attempts of a statement of `cutover` that meets the mirror in a deadlock. Then the step fails. */
+const cutoverDeadlocksMax = 5;
 
 export type Transaction = postgres.TransactionSql;
 

@@ -5,8 +5,12 @@
 import { changedNames } from "../names.ts";
 import type { Snapshot } from "../move.ts";
 import type { Sql } from "../../builtin/postgres/database.ts";
-import { cutoverMarkBytes, cutoverSearchMs } from "./limits.ts";
 import { ownRelations, sequenceSums, tableSums } from "./source_side.ts";
+
+/** Bytes of the smallest tables that the switch reads, so that `delete` finds each later write to them. */
+const cutoverMarkBytes = 16 * 1024 * 1024;
+/** Time in which a larger table is searched for a write after the switch. Then its statistics decide. */
+const cutoverSearchMs = 3_000;
 
 /** The stored form. Later versions must read it. */
 interface Mark {

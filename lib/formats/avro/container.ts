@@ -23,7 +23,6 @@ import {
 import { ByteReader, CutValue } from "../byte_reader.ts";
 import { DamagedFile } from "../format.ts";
 import {
-  avroBlockBytes,
   avroBlockBytesMax,
   avroBlockRowsMax,
   binaryReadBytes,
@@ -41,6 +40,9 @@ import { avroDataType } from "./data_type.ts";
 import { avroReader, type Read } from "./decoder.ts";
 import { writeAvro } from "./encoder.ts";
 import { type AvroType, avroType } from "./schema.ts";
+
+/** Bytes of rows after which a writer of an Avro file begins the next block. */
+const avroBlockBytes = 256 * 1024;
 
 const magic = Buffer.from("Obj\x01");
 const syncBytes = 16;

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { signedInteger } from "../json_values.ts";
-import { unionMissesMax, valueDepthMax } from "../limits.ts";
+import { valueDepthMax } from "../limits.ts";
 import type { Mapping, TypeNames } from "../message_codec.ts";
 import { Misfit } from "../misfit.ts";
 import { timeOf } from "../times.ts";
@@ -27,6 +27,9 @@ import {
 import { branchNames, nameOf, type Path, planOf } from "./branches.ts";
 import { logicalBytesOf } from "./logical_bytes.ts";
 import type { AvroField, AvroType, BytesType, RecordType } from "./schema.ts";
+
+/** Branches of unions that a record may miss, plus one for each of its bytes. Then it is refused. */
+const unionMissesMax = 10_000;
 
 interface Writing {
   readonly out: ByteWriter;

@@ -1,8 +1,11 @@
 /** Turns `{"user":{"id":7}}` into `{"user__id":7}`, so that `types` reaches the nested fields. Values keep their bytes. */
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
-import { flatDepthMax, lineBytesMax } from "../limits.ts";
+import { lineBytesMax } from "../limits.ts";
 import { cellIn } from "./auto_column.ts";
+
+/** Levels of objects that `flatten` opens. */
+const flatDepthMax = 32;
 
 const levels = Array.from({ length: flatDepthMax }, () => new JsonParts());
 const flat = new ByteWriter();

@@ -9,10 +9,14 @@ import { type DataType, isNumeric, isText } from "../../table/data_type.ts";
 import { TypeSample } from "../../table/inference.ts";
 import { withoutZeros } from "../../table/number_text.ts";
 import { timeIn } from "../../table/time_text.ts";
-import { readingTrialCells, strayNullsMax } from "../limits.ts";
 import type { Spelling, WrittenRule } from "./given_types.ts";
 import { numberSpelling, numberSpellingsOf } from "./number_spelling.ts";
 import { isLikeDate, timeFormatsOf, timeReader } from "./time_format.ts";
+
+/** Different cells that show whether a column can have numbers or times. Otherwise it is text. */
+const readingTrialCells = 100;
+/** Odd cells of a column that a warning offers as `nulls`. With more, it offers none. */
+const strayNullsMax = 5;
 
 export interface ColumnSample {
   readonly texts: ReadonlySet<string>;

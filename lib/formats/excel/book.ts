@@ -2,7 +2,6 @@
 import { posix } from "node:path";
 import { DamagedFile } from "../format.ts";
 import {
-  numberFormatCharsMax,
   workbookFormatsMax,
   workbookSharedBytesMax,
   workbookSheetsMax,
@@ -10,6 +9,9 @@ import {
 import type { Archive, Member } from "../zip/archive.ts";
 import { type NumberKind, numberKind } from "./cell_values.ts";
 import { decoded, readXml, RichText, type XmlHandler } from "./xml.ts";
+
+/** Characters of a format of numbers that are read. Excel allows no more. */
+const numberFormatCharsMax = 255;
 
 export interface Sheet {
   readonly name: string;

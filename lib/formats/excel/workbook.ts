@@ -9,12 +9,7 @@ import { optionText } from "../../base/option_words.ts";
 import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import type { BinaryReading } from "../binary_format.ts";
 import { DamagedFile } from "../format.ts";
-import {
-  sheetColumnsMax,
-  sheetMergesMax,
-  sheetRowsMax,
-  sheetTextCharsMax,
-} from "../limits.ts";
+import { sheetColumnsMax, sheetRowsMax, sheetTextCharsMax } from "../limits.ts";
 import type { Part, PartOutput } from "../row.ts";
 import { RowList } from "../row_list.ts";
 import { Archive } from "../zip/archive.ts";
@@ -23,6 +18,9 @@ import type { Merge } from "./sheet_header.ts";
 import { columnOf, SheetRows } from "./sheet_rows.ts";
 import { SheetTable } from "./sheet_table.ts";
 import { readXml } from "./xml.ts";
+
+/** Ranges of merged cells that can be part of a header. Lower ones do not count. */
+const sheetMergesMax = 2_000;
 
 /** `part` is the place of the workbook in its file. Throws DamagedFile. */
 export async function* readWorkbook(

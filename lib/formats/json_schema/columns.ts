@@ -1,8 +1,10 @@
 /** Finds the columns of a JSON Schema for rows of cells. It follows references into the same document. */
 import type { DataType } from "../../table/data_type.ts";
 import type { SchemaColumn } from "../cells/schema_cells.ts";
-import { schemaAlternativesMax } from "../limits.ts";
 import { isMembers, type Members } from "../typed_values.ts";
+
+/** Parts of a JSON Schema that describe one field. The types of further parts do not convert a CSV cell. */
+const schemaAlternativesMax = 100;
 
 const types: readonly (readonly [string, DataType])[] = [
   ["number", { kind: "bigDecimal" }],

@@ -2,12 +2,15 @@
 import { crc32, gzipSync } from "node:zlib";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { PageCompression } from "../format.ts";
-import { parquetPagesBytes, parquetSpareBytesMax } from "../limits.ts";
+import { parquetPagesBytes } from "../limits.ts";
 import { snappy } from "../snappy.ts";
 import { freeFrame, zstdFrame } from "../zstd.ts";
 import { codecNames, Encoding, PageType, Physical } from "./codes.ts";
 import type { LeafType } from "./leaf_types.ts";
 import { type Fields, writeStruct } from "./thrift.ts";
+
+/** Bytes of the buffers of columns that a writer keeps for its next file. More is freed. */
+const parquetSpareBytesMax = 12 * 1024 * 1024;
 
 const packers = {
   gzip: gzipSync,

@@ -5,16 +5,16 @@
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import type { BinaryInput } from "../binary_format.ts";
 import { ByteReader } from "../byte_reader.ts";
-import {
-  parquetGroupBytes,
-  parquetGroupUnpackedBytes,
-  readChunkBytes,
-} from "../limits.ts";
+import { readChunkBytes } from "../limits.ts";
 import { magic } from "./codes.ts";
 import { bytesAt } from "./column_reader.ts";
 import { appendFooter, type FileStyle, noteFields } from "./file_builder.ts";
 import { footerOf as footerBytesOf } from "./file_reader.ts";
 import { type Fields, readStruct, writeStruct } from "./thrift.ts";
+
+/** Bytes of small files, as stored and unpacked, after which a joined file begins the next row group. */
+export const parquetGroupBytes = 16 * 1024 * 1024;
+const parquetGroupUnpackedBytes = 128 * 1024 * 1024;
 
 /** The schema with the name and the number of children of each element, and the parts that depend on the rows. */
 export type Footer = Fields & {

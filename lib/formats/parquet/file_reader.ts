@@ -18,7 +18,6 @@ import {
   decodedBytesMax,
   parquetFooterBytesMax,
   parquetRangeBytes,
-  parquetWindowsBytes,
   readChunkBytes,
 } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
@@ -35,6 +34,9 @@ import { parquetDataType } from "./data_type.ts";
 import { fileSchema } from "./file_schema.ts";
 import { assembler, disagreement } from "./row_assembly.ts";
 import { Struct } from "./thrift.ts";
+
+/** Bytes that all columns of a larger row group fetch ahead. */
+const parquetWindowsBytes = 16 * 1024 * 1024;
 
 export async function checksum(input: BinaryInput): Promise<number> {
   const start = await input.readAt(0, Math.min(input.size, readChunkBytes));

@@ -6,12 +6,14 @@ import { ByteWriter } from "../../data/byte_writer.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import { type BinaryInput, EncodeAgain } from "../binary_format.ts";
 import { DamagedFile } from "../format.ts";
-import { widenedRowsBytes } from "../limits.ts";
 import type { RowOutput } from "../row.ts";
 import { widerColumn } from "./column_choice.ts";
 import type { FileStyle } from "./file_builder.ts";
 import { GrowingEncoder } from "./file_encoder.ts";
 import { read } from "./file_reader.ts";
+
+/** Bytes of the rows of a Parquet file that get a wider schema at a time. */
+const widenedRowsBytes = 4 * 1024 * 1024;
 
 /** The rows need a schema that is wider still, as long integers do that were to become doubles. */
 export class TooNarrow extends Error {

@@ -12,9 +12,11 @@ import {
   usualType,
 } from "../../table/usual_type.ts";
 import { otherColumns } from "../cells/given_types.ts";
-import { goneColumnsMax } from "../limits.ts";
 import { changedColumns, columnFor, wordsFor } from "./column_choice.ts";
 import { type FileFacts, notedColumns, usualNote } from "./file_facts.ts";
+
+/** A Parquet file remembers the types of so many columns that only the files before it had. */
+const goneColumnsMax = 100;
 
 type Fields = readonly (readonly [string, DataType])[];
 

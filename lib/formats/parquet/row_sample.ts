@@ -24,12 +24,7 @@ import {
 } from "../../table/data_type.ts";
 import { isAbsent } from "../../table/fitting.ts";
 import { TypeSample, widened } from "../../table/inference.ts";
-import {
-  inferredColumnsMax,
-  inferredDepthMax,
-  mapIdNames,
-  mapRareNames,
-} from "../limits.ts";
+import { inferredColumnsMax, inferredDepthMax } from "../limits.ts";
 import {
   columnFor,
   jsonColumn,
@@ -39,6 +34,10 @@ import {
 } from "./column_choice.ts";
 import { fitsColumn, isCountedTime, type Reading } from "./plain_values.ts";
 import { nameOf } from "./row_encoder.ts";
+
+/** Names from which objects become a map if they lack most of them: names with digits, and any names. */
+const mapIdNames = 10;
+const mapRareNames = 100;
 
 /** The values at one path of the records. */
 class Place {

@@ -6,9 +6,12 @@ import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import { JsonParts, scanJson } from "../../data/json_scan.ts";
 import { defineField, ViewedRecord } from "../../data/payload_views.ts";
-import { namedRecordsEvery, namedRecordsFirst } from "./limits.ts";
 import type { LoadedFunction } from "./load_function.ts";
 import { hintStart } from "./protocol.ts";
+
+/** The hint for `record.payload.NAME` learns the names of the first records, and then of one of so many. */
+const namedRecordsFirst = 16;
+const namedRecordsEvery = 1_024;
 
 const { error: print } = console;
 let lastPayload: Uint8Array | undefined;

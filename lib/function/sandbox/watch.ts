@@ -2,8 +2,11 @@
  * The main thread of a function's process. It starts the Worker that runs the function, and can end
  * the process even while the function is in an endless loop.
  */
-import { functionIdleWatchMs, functionWatchMs } from "./limits.ts";
+import { functionWatchMs } from "./limits.ts";
 import { LimitExit, readFrame, Shared } from "./protocol.ts";
+
+/** Time between two checks while a function has no records. A thread of its own could still run. */
+const functionIdleWatchMs = 250;
 
 // On Windows the router starts this process through a layer that can add -A. Then no function may run.
 if (Deno.permissions.querySync({ name: "run" }).state === "granted") {

@@ -7,10 +7,8 @@ import { ByteWriter } from "../../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../../data/function_answer.ts";
 import { JsonDigits } from "../../data/json_digits.ts";
 import {
-  countedRequestBytesMin,
   functionBatchBytesMax,
   functionBatchMsMax,
-  functionGarbageBytesMax,
   functionLoadTimeoutMs,
   functionResultBytesMax,
 } from "./limits.ts";
@@ -32,6 +30,14 @@ import {
   shared,
   startWorker,
 } from "./worker_steps.ts";
+
+/**
+ * After requests of this many bytes, a process collects its garbage between two batches, when little is
+ * alive. By itself V8 would keep 32 MiB of old requests.
+ */
+const functionGarbageBytesMax = 512 * 1024;
+/** A smaller request counts as this many bytes. Else the garbage of single records would fill the young generation. */
+const countedRequestBytesMin = 4_096;
 
 const { gc } = globalThis as unknown as { gc(how: { type: "minor" }): void };
 /** The bytes of the frames since the last collection. */

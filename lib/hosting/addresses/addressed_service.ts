@@ -18,7 +18,6 @@ import type { ChannelPool } from "../../net/channel_pool.ts";
 import type { AddressStage } from "../../plan/address_checks.ts";
 import { serviceConnectTimeoutMs } from "../../records/limits.ts";
 import type { Grants } from "../stages/grants.ts";
-import { addressIdleMs, addressLookMs, firstLookMs } from "./limits.ts";
 import { Link } from "./link.ts";
 import { nextLookupMs } from "./name_schedule.ts";
 import {
@@ -33,6 +32,13 @@ import { healthAt } from "./service_health.ts";
 import { replicaUrls, type ServiceTarget, targetOf } from "./service_target.ts";
 import { HiddenTokens, HidingPool } from "./hidden_tokens.ts";
 import { hasReference } from "../../connector/references/secret_references.ts";
+
+/** Time between two looks at the secrets of an address, and at the health of each replica. */
+const addressLookMs = 1_000;
+/** Time for which the first healthy replica waits for the first answers of the others. */
+const firstLookMs = 200;
+/** Time without calls after which the connections to an address are closed. */
+const addressIdleMs = 60_000;
 
 export interface AddressHost {
   readonly grants: Grants;

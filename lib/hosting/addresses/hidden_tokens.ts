@@ -2,7 +2,9 @@
 import { hideInError, secretHider } from "../../base/secret_hider.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
-import { hiddenTokensMax } from "./limits.ts";
+
+/** The latest tokens of an address that its errors hide. An older one has long been replaced. */
+const hiddenTokensMax = 32;
 
 type Hide = (text: string) => string;
 

@@ -18,15 +18,24 @@ import {
 import { inTime } from "../../base/pause.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
 import type { CallBytes } from "../../records/flow/calls/stage_ports.ts";
-import {
-  branchAgeMs,
-  branchIdleMs,
-  branchPauseMs,
-  branchWaitMs,
-  connectionsMax,
-  connectTimerMs,
-  slowCallMs,
-} from "./limits.ts";
+
+/** Connections to one replica. Further calls share them. */
+export const connectionsMax = 32;
+/**
+ * Calls that are quicker on average share one connection, on which they need fewer system calls. The single `Lookup`
+ * calls of a batch share their time.
+ */
+const slowCallMs = 10;
+/** Time for which a call waits for a further connection. After that, it shares an open one. */
+const branchWaitMs = 500;
+/** Time without new connections to a replica after one has failed its check. */
+const branchPauseMs = 5_000;
+/** Time without calls after which a further connection is closed. */
+export const branchIdleMs = 30_000;
+/** Age at which a further connection is replaced, so that new pods behind a balancer get calls. */
+export const branchAgeMs = 120_000;
+/** The time for which grpc-js keeps a timer after it has begun to connect, and a little more. */
+const connectTimerMs = 300;
 
 export interface LinkParts {
   readonly url: string;

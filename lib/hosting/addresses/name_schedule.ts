@@ -4,7 +4,11 @@
  * Pods change in waves, and the name follows some seconds later. So if a replica fails at second 100, the lookups are
  * at 101, 102, 104, 108 and 116, and then at the usual distance.
  */
-import { resolveIdleMs, resolveInUseMs, resolveStuckMs } from "./limits.ts";
+
+/** Longest time between two lookups of a name: without calls, with calls, and while no replica works. */
+const resolveIdleMs = 30_000;
+const resolveInUseMs = 10_000;
+const resolveStuckMs = 2_000;
 
 export interface NameState {
   readonly resolvedMs: number;

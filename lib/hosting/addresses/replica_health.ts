@@ -4,7 +4,9 @@
  * refuses all checks. The other replicas show which it is: a doubtful replica gets calls only if none of them passes.
  */
 import type { ConveyorError } from "../../base/errors.ts";
-import { missedChecksMax } from "./limits.ts";
+
+/** Unanswered checks in a row after which a healthy replica no longer keeps the doubtful ones out. */
+export const missedChecksMax = 10;
 
 /** An error means that the replica is not reached, or says NOT_SERVING. */
 export type Verdict = "healthy" | "doubtful" | ConveyorError;

@@ -10,8 +10,10 @@ import {
   UnansweredError,
 } from "../../base/errors.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
-import { healthTimeoutMs } from "./limits.ts";
 import type { Verdict } from "./replica_health.ts";
+
+/** Time for the answer to a health check. A replica that is slower keeps its last state. */
+const healthTimeoutMs = 2_000;
 
 const { check } = healthService.methods;
 const checkBytes = rawMethod(check);

@@ -10,7 +10,9 @@ import { healthService } from "../../../proto/services.ts";
 import { Code, hasCode, UnansweredError } from "../../base/errors.ts";
 import { systemScheduler, type Timers } from "../../base/scheduler.ts";
 import { type ChannelPool, urlOf } from "../../net/channel_pool.ts";
-import { idleConnectionMs } from "./limits.ts";
+
+/** Time for which the connection of a finished call waits for the next call to the same router. */
+export const idleConnectionMs = 2_000;
 
 const check = rawMethod(healthService.methods.check);
 

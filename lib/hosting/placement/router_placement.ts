@@ -4,7 +4,6 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import type { DedupeFiles } from "../stages/dedupe_files.ts";
 import type { HostedStages } from "../stages/hosted_stages.ts";
 import { KeyExchange } from "./key_exchange.ts";
-import { registeredLookMs } from "./limits.ts";
 import { OtherKeys, type OtherKeysParts } from "./other_keys.ts";
 import {
   type PlacementHandlers,
@@ -13,6 +12,9 @@ import {
 import { StagePlaces, type StagePlacesParts } from "./stage_places.ts";
 import { StageRelay } from "./stage_relay.ts";
 import type { WrittenFiles } from "./written_files.ts";
+
+/** Pause between two looks of a starting router for its lease. Then it offers its keys. */
+const registeredLookMs = 250;
 
 export interface RouterPlacementParts
   extends

@@ -30,9 +30,15 @@ import type {
   WorkerCalls,
 } from "../worker/worker_calls.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
-import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
 import { WorkerPings } from "./worker_pings.ts";
+
+/** Time for a Worker to answer a ping after a call has timed out. After it the Worker restarts. */
+const connectorPingMs = 10_000;
+/** Workers for one connector in one role, if the machine has twice as many cores. Further stages share them. */
+const groupWorkersMax = 4;
+/** A Worker ends after this time without a stage. */
+const emptyWorkerMs = 5_000;
 
 export interface Crash {
   readonly reason: string;

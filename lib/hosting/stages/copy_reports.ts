@@ -22,7 +22,6 @@ import { listed } from "../../mirror/name_list.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
 import {
   gapKey,
   gapKeysOf,
@@ -31,6 +30,11 @@ import {
   jsonIn,
   noteIn,
 } from "./gap_checkpoints.ts";
+
+/** The stored report of a mirror lists this many tables, and only counts the others. It leaves out finished tables first. */
+const copyReportTablesMax = 1_000;
+/** Time after which an unchanged report is stored again, to show that the source runs. */
+const copyReportAgainMs = 10_000;
 
 export interface StoredReport extends CopyReport {
   readonly stageId: string;

@@ -4,7 +4,13 @@
  * that is stored apart from it. So neither can overwrite the other.
  */
 import type { OnGap } from "../../connector/contract.ts";
-import { gapIdsMax, gapTextCharsMax, gapTextsMax } from "../limits.ts";
+
+/** Gaps of a partition whose texts are stored. Older gaps are only counted. */
+export const gapTextsMax = 8;
+/** The length of such a text. A longer text is cut. */
+export const gapTextCharsMax = 500;
+/** Gaps of a partition that are known again by their id. An older gap would be reported once more. */
+export const gapIdsMax = 200;
 
 export interface StoredGap {
   readonly what: string;

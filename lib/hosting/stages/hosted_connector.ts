@@ -18,7 +18,6 @@ import type {
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import {
-  connectorBackoffMsMax,
   connectorStepMs,
   listenerLookMs,
   partitionsLookMs,
@@ -34,6 +33,9 @@ import { areSameSecrets, resolveConnector } from "./secrets.ts";
 import { connectorTimeout } from "../worker/source_watch.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
 import { requireAllowed } from "./require_allowed.ts";
+
+/** Longest pause before a crashed connector restarts. If it runs this long, pauses start short again. */
+const connectorBackoffMsMax = 30_000;
 
 const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
 

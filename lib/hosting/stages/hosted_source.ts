@@ -23,17 +23,20 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import {
-  failedPullLogMs,
   hostedPartitionsMax,
   lagTimeoutMs,
   listenerLookMs,
-  listenerRenewalMs,
   partitionsLookMs,
 } from "../limits.ts";
 import type { PortState, SourceState } from "../worker/worker_calls.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import { referencesIn } from "../../connector/references/secret_references.ts";
+
+/** Time for a port to take new secrets, which includes the wait for slow uploads. Then the looks go on. */
+const listenerRenewalMs = 60_000;
+/** Time between log lines for the failed partitions of a hosted source. The status shows the others. */
+const failedPullLogMs = 1_000;
 
 export interface SourceHost extends ConnectorHost {
   readonly messageBytesMax: number;

@@ -31,12 +31,14 @@ import type {
   ServiceSelection,
   SourceStage,
 } from "../../records/pipeline/types.ts";
-import { replacedStageIdleMs } from "../limits.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
 import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
 import type { ConnectorStage } from "./remote_driver.ts";
 import { haveSamePort, untilOpen } from "./source_ports.ts";
+
+/** A sink or function of an old pipeline version stops after this time without a call. */
+const replacedStageIdleMs = 6_000;
 
 export type CalledStage = Pick<
   InstanceRequest,

@@ -6,7 +6,6 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type { Writer } from "../../records/flow/acks/watch.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
-import { rereadCursorBytesMax } from "../../records/limits.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import type { LateWrites } from "../../records/pull/pull_supervisor.ts";
 import { warnOfLateWrite } from "../../records/pull/repairs.ts";
@@ -16,6 +15,9 @@ import type { OnLateWrite } from "./on_late_write.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { noteIn } from "./gap_checkpoints.ts";
 import { storedCursor } from "./start_cursors.ts";
+
+/** Size of a cursor that the cluster keeps for each doubt. With a larger one, the source counts as unable to go back. */
+export const rereadCursorBytesMax = 200 * 1024;
 
 type State = ReplicatedState["state"];
 

@@ -11,14 +11,15 @@ import type { LeftOutData } from "../../base/problem.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { warnedNamesMax } from "../../connector/limits.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import {
-  eventLastsMs,
-  leftOutStoreMs,
-  storedLeftOutMax,
-} from "../../monitor/limits.ts";
+import { eventLastsMs } from "../../monitor/limits.ts";
 import { type Finding, shortened } from "../../monitor/problems/finding.ts";
 import { leftOutKinds } from "./left_out_kinds.ts";
 import type { VersionNotes } from "./version_notes.ts";
+
+/** The least time between two stored occurrences of left-out data. Each router looks for stored ones as often. */
+const leftOutStoreMs = 30_000;
+/** Cases of left-out data of one stage that the cluster stores. Further ones wait on their router. */
+const storedLeftOutMax = 20;
 
 interface Stored {
   readonly kind: LeftOutData["kind"];

@@ -5,7 +5,6 @@ import type { OnGap, StageName } from "../../connector/contract.ts";
 import { chosenOnGap } from "../../connector/source/gap_option.ts";
 import type { Metric } from "../../monitor/sample.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import { gapsListedMax } from "../limits.ts";
 import {
   type AcceptedEntry,
   type FoundEntry,
@@ -17,6 +16,9 @@ import {
 } from "./gap_checkpoints.ts";
 import { openPart } from "./gap_list.ts";
 import { shellWord } from "../../base/option_words.ts";
+
+/** Gaps of a stage that its status lists. Older gaps are only counted. */
+const gapsListedMax = 20;
 
 export interface OpenGaps extends StageName {
   readonly gaps: StageGaps;

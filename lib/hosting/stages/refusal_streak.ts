@@ -16,16 +16,21 @@ import type {
   RefusalReason,
   RequestReport,
 } from "../../connector/listener_contract.ts";
-import {
-  presumedInUseMs,
-  refusalsAtOnceMin,
-  refusalsKeptMs,
-  refusalsPauseMs,
-  refusalsRenewMs,
-  refusalsSpanMs,
-  refusalsSpreadMin,
-  senderProgramsMax,
-} from "../limits.ts";
+
+/** Refused requests in a row that look like a sender's. Then the source counts as refusing. */
+const refusalsAtOnceMin = 10;
+/** Fewer of them suffice if they are spread over `refusalsSpanMs`. */
+const refusalsSpreadMin = 3;
+const refusalsSpanMs = 300_000;
+/** Other refused posts count if they go on for `refusalsSpanMs` without a pause of this length. */
+const refusalsPauseMs = 60_000;
+/** Time after which refusals are forgotten, and after which the note about lasting ones is renewed. */
+const refusalsKeptMs = 24 * 3_600_000;
+const refusalsRenewMs = 3_600_000;
+/** Programs that a source remembers as its senders. With so many, any program can be a sender. */
+const senderProgramsMax = 8;
+/** Age from which a pipeline counts as in use, because a stored pipeline can lack the note of its accepted requests. */
+const presumedInUseMs = 24 * 3_600_000;
 
 /** A stored form. A source that has never accepted a request has no note. */
 export interface RequestNote {

@@ -47,7 +47,6 @@ import type {
   ReadRequest,
   SentBatch,
 } from "../../records/pull/local_source.ts";
-import { connectorCloseMs } from "../limits.ts";
 import type { Peers } from "../placement/peers.ts";
 import {
   type ConnectorWorker,
@@ -67,6 +66,9 @@ import type { WrittenTargets } from "./written_targets.ts";
 import { withAdviceByPhrase } from "../../base/advice.ts";
 import { writtenKeys } from "../../plan/hidden_secrets.ts";
 import { areSameSecrets } from "./secrets.ts";
+
+/** Time for a connector to close its connections. After it the Worker takes no further stage. */
+const connectorCloseMs = 2_000;
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {

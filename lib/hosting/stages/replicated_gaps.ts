@@ -19,7 +19,6 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
 import { mirrorStages } from "../../plan/mirror_paths.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
 import {
   type AcceptedEntry,
   type FoundEntry,
@@ -37,6 +36,11 @@ import {
   withoutGap,
 } from "./gap_list.ts";
 import { type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
+
+/** Pause between two looks of a waiting read for the acceptance of its gaps. */
+const gapAcceptedLookMs = 250;
+/** Checkpoints with gaps that a deletion empties at once. More take further rounds. */
+const gapRemovalsAtOnce = 64;
 
 export type NewGap =
   & Omit<StoredGap, "foundAtMs">

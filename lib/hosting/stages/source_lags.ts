@@ -10,15 +10,17 @@ import { inTime, pause } from "../../base/pause.ts";
 import { pollMs } from "../../base/poll.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import type { Metric } from "../../monitor/sample.ts";
-import {
-  lagFreshMs,
-  lagLookMs,
-  lagRestFactor,
-  lagRestMsMax,
-} from "../limits.ts";
 import { fillMessage, fillMetrics } from "./buffer_fills.ts";
 import type { HostedSource } from "./hosted_source.ts";
 import type { StandingLags } from "./standing_lags.ts";
+
+/** Pause between two measurements of a source's lag while nobody asks. Metrics have the last one. */
+const lagLookMs = 10_000;
+/** A measurement is used for at least this time. */
+const lagFreshMs = 500;
+/** A slow measurement is used for this many times its duration, up to the maximum. */
+const lagRestFactor = 10;
+const lagRestMsMax = 300_000;
 
 export type MeasuredSource = Pick<
   HostedSource,

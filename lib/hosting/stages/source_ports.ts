@@ -3,8 +3,13 @@ import { systemClock } from "../../base/clock.ts";
 import { inTime, pause } from "../../base/pause.ts";
 import { specOf } from "../../builtin/connectors.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
-import { portBusyWaitMs, portLookPauseMs, portWaitMs } from "../limits.ts";
 import type { PortState } from "../worker/worker_calls.ts";
+
+/** How long `apply` waits for the port of a source, and how long if the source has failed to listen. */
+const portWaitMs = 7_000;
+const portBusyWaitMs = 2_000;
+/** The pause between two looks at that port. */
+const portLookPauseMs = 10;
 
 /** True if both stages listen in the same way. A reference is compared as text. */
 export function haveSamePort(

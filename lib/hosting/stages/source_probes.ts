@@ -4,12 +4,16 @@ import type { Unread } from "../../connector/input.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { PlannedStage } from "../../plan/reading.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
-import { unreadSettleMs, unreadStepMs } from "../limits.ts";
 import { placedStep } from "../placement/placed_step.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { requireAllowed } from "./require_allowed.ts";
 import { resolveConnector } from "./secrets.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+
+/** The time in which a source must say how much an edit would skip. After it, the amount is unknown. */
+const unreadStepMs = 5_000;
+/** The time that a running source gets to store the cursor of its last records, before they count as unread. */
+const unreadSettleMs = 1_500;
 
 export class SourceProbes {
   readonly #host: ConnectorHost;

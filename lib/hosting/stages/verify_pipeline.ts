@@ -27,12 +27,14 @@ import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { Ids } from "../../plan/shown_ids.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { verifyCallMs } from "../limits.ts";
 import { unfollowedIn } from "./copy_reports.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
 import { remoteMethods } from "./remote_methods.ts";
 import { shellWord } from "../../base/option_words.ts";
+
+/** Time for one page at a connector. Then `verify` fails. */
+const verifyCallMs = 120_000;
 
 export async function* verifyPipeline(
   plan: Plan,

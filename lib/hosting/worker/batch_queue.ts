@@ -9,8 +9,11 @@ import type {
   SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
-import { movedBytesMin, sharedMessageBytesMax } from "./limits.ts";
+import { movedBytesMin } from "./limits.ts";
 import type { OfRead } from "./worker_calls.ts";
+
+/** Bytes of the batches that share a message to the router. They are copied. More go into the next message. */
+export const sharedMessageBytesMax = 64 * 1024;
 
 type Batch = OfRead<SentBatch>;
 

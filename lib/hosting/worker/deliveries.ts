@@ -10,12 +10,13 @@ import { pullBatchBytes } from "../../records/limits.ts";
 import { Backlog, payloadBytes } from "../../connector/backlog.ts";
 import type { Deliver } from "../../connector/listener_contract.ts";
 import type { Rest } from "../../connector/source/rest.ts";
-import {
-  busyDeliveryMs,
-  busyDeliveryRecords,
-  deliveredBytesMax,
-  deliveredRecordsMax,
-} from "./limits.ts";
+
+/** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
+const deliveredRecordsMax = 100_000;
+export const deliveredBytesMax = 64 * 1024 * 1024;
+/** With this many unsettled records, a port collects requests for this time. Each batch costs the router CPU time. */
+export const busyDeliveryRecords = 16;
+const busyDeliveryMs = 1;
 
 interface Delivery {
   readonly answer: PromiseWithResolvers<readonly string[]>;

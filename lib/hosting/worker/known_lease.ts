@@ -4,7 +4,9 @@
  */
 import { type Clock, systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { knownLeaseMsMax } from "./limits.ts";
+
+/** A Worker asks its router for the lease again after this time, even if more of the lease was left. */
+const knownLeaseMsMax = 2_000;
 
 export class KnownLease {
   readonly #askLeftMs: (id: string) => Promise<number>;

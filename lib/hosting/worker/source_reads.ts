@@ -29,7 +29,6 @@ import { Rest } from "../../connector/source/rest.ts";
 import { type Admission, BatchQueue } from "./batch_queue.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
-import { offeredBytesMax } from "./limits.ts";
 import { ReadLag } from "./read_lag.ts";
 import { rereadEvents } from "./reread_events.ts";
 import type {
@@ -45,6 +44,9 @@ import {
   RewindRead,
   type Stretch,
 } from "../../connector/cursor/rewind.ts";
+
+/** Unsettled bytes of small batches that a source sends without an answer of the router. Then each batch waits for one. */
+const offeredBytesMax = 64 * 1024;
 
 export interface SourceParts extends Admission {
   readonly store: CursorStore;

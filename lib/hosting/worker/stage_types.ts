@@ -11,7 +11,9 @@ import {
 } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
 import type { PipelineTypes, StageMemory } from "../../connector/contract.ts";
-import { sourceTypeBytesMax } from "./limits.ts";
+
+/** Bytes of the JSON that describes the records of a source. Sinks do not learn of further fields. */
+const sourceTypeBytesMax = 256 * 1024;
 
 export interface StoredType {
   readonly stageId: string;

@@ -8,7 +8,14 @@ import { messageOf } from "../../base/errors.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
 import { pollVariables } from "../../base/poll.ts";
 import { threadUrl } from "../../base/thread_url.ts";
-import { workerHeapMibMax, workerYoungMib } from "./limits.ts";
+
+/**
+ * The young generation of a Worker's heap. When it is full, V8 collects it and frees the buffers of
+ * sockets and libraries. By itself V8 lets it grow to 64 MiB.
+ */
+const workerYoungMib = 3;
+/** The heap of a Worker. Above it, the Worker restarts. With this limit V8 also keeps less garbage. */
+const workerHeapMibMax = 1_024;
 
 export interface ThreadSetup {
   readonly name: string;

@@ -5,7 +5,6 @@
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { applySliceAnswers, applySliceMs } from "../limits.ts";
 import type { RaftNode } from "../raft/node.ts";
 import type { ConfState, Entry, Snapshot } from "../raft/types.ts";
 import { decodeManifest } from "../store/manifest.ts";
@@ -15,6 +14,14 @@ import type { Proposals } from "./proposals.ts";
 import type { Replicated } from "./replicated.ts";
 import type { ConsensusSettings } from "./settings.ts";
 import { isSnapshotDue } from "./snapshot_due.ts";
+
+/** Time to apply entries before other work gets its turn. */
+const applySliceMs = 2;
+/**
+ * Requests that are answered before other work gets its turn. If all answers of a commit left
+ * together, their callers would return together, and callers, leader and disks would work in turns.
+ */
+export const applySliceAnswers = 16;
 
 /** The parts of the driver that an applier uses. */
 export interface ApplierParts<Event> {

@@ -4,9 +4,13 @@
  * number of changes. Each caller gets the result of its own change.
  */
 import { asConveyorError, Code } from "../../base/errors.ts";
-import { batchedChangesMax, batchedChangesWaitingMax } from "../limits.ts";
 import { overloaded } from "./refusal.ts";
 import { abortable } from "../../base/abortable.ts";
+
+/** Waiting changes of one kind on a node. More are ResourceExhausted. */
+const batchedChangesWaitingMax = 100_000;
+/** Changes in one command. More follow in the next one. */
+const batchedChangesMax = 10_000;
 
 /** Applies changes together. Returns a result for each, in order. */
 export type ApplyChanges<Change, Result> = (

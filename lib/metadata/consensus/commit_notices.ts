@@ -4,9 +4,11 @@
  * Reads do not wait for these messages, because heartbeats contain the commit index too. A lost one
  * does no harm, because Raft tolerates lost messages.
  */
-import { commitNoticeMs } from "../limits.ts";
 import type { Message } from "../raft/types.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
+
+/** Delay of a message that has only the commit index. Another message often carries it before. */
+export const commitNoticeMs = 2;
 
 /** The delayed messages of one node. */
 export class CommitNotices {

@@ -8,19 +8,28 @@
  * outpaced, and leaves its work to the others. If a commit takes 8 s too, a move would gain nothing. When no
  * write has been slow for 10 s, the next quick write ends both states.
  */
-import {
-  diskCalmWrites,
-  diskCommitAskMs,
-  diskFadeShare,
-  diskHungMs,
-  diskOutpacedFactor,
-  diskProbeWrites,
-  diskSlowWriteMs,
-  diskSlowWrites,
-  writesPerRound,
-} from "../limits.ts";
 import type { Message, Ready } from "../raft/types.ts";
 import type { ConsensusSettings } from "./settings.ts";
+
+/** A write to the log is slow if it takes this long, and at least an election timeout. */
+const diskSlowWriteMs = 1_000;
+/**
+ * In multiples of that time: the sum of slow writes that makes a disk slow, the time without one after which
+ * they are forgotten, and the idle time after which a slow disk is probed.
+ */
+const diskSlowWrites = 5;
+const diskCalmWrites = 10;
+const diskProbeWrites = 5;
+/** Until the disk is slow, this share of the time between slow writes is taken off their sum. */
+const diskFadeShare = 1 / 4;
+/** A node with a slow disk leaves its work to a majority that is this many times as fast. */
+const diskOutpacedFactor = 4;
+/** A node with a slow disk makes a read at this interval, to learn how fast the other nodes commit. */
+const diskCommitAskMs = 200;
+/** After one write has taken this long, the node ignores its peers until the write ends. */
+export const diskHungMs = 600_000;
+/** Writes in a row that a change or an election can wait for. Each of two nodes first finishes another write. */
+const writesPerRound = 4;
 
 /** What the rest of a router knows about disks. */
 export interface DiskState {

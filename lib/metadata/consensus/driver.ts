@@ -8,7 +8,6 @@
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { inboxMessagesMax, inboxSliceMessages } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { historyKey } from "../../base/metadata_keys.ts";
 import { membersOf } from "../raft/membership.ts";
@@ -33,6 +32,11 @@ import type { ConsensusSettings } from "./settings.ts";
 import { Suspicion } from "./suspicion.ts";
 import { TermSteps } from "./term_steps.ts";
 import type { RaftTransport, TransportEvents } from "./transport.ts";
+
+/** Raft messages that wait to be processed. More are dropped, as on a bad network. */
+const inboxMessagesMax = 20_000;
+/** Raft messages processed before other work gets its turn. */
+const inboxSliceMessages = 2_000;
 
 /** The parts of a driver. */
 export interface DriverParts<Event> {

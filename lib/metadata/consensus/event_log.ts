@@ -5,7 +5,9 @@
  * unnoticed.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { watchEventsMax } from "../limits.ts";
+
+/** Events kept for watchers. A watcher that is further behind must start again. */
+export const watchEventsMax = 10_000;
 
 /** An event, and the log index of its command. */
 export interface AppliedEvent<Event> {

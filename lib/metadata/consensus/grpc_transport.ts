@@ -4,7 +4,6 @@
  * lib/router/handlers/raft_handler.ts serves.
  */
 import type { Dial } from "../../net/rpc/dial.ts";
-import { peerDeadMs, snapshotBytesPerSecondMax } from "../limits.ts";
 import { invariant } from "../../base/invariant.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
 import type { Timers } from "../../base/scheduler.ts";
@@ -16,6 +15,11 @@ import type { PeerAddress } from "./peer_stream.ts";
 import { optionsFor } from "../../net/options_for.ts";
 import { SnapshotSender } from "./snapshot_sender.ts";
 import type { RaftTransport, TransportEvents } from "./transport.ts";
+
+/** Time for a peer to answer a ping. Then it counts as dead, and its stream is closed. */
+const peerDeadMs = 1_000;
+/** Bytes of snapshots sent to one peer per second, so that appends are not delayed. */
+const snapshotBytesPerSecondMax = 64 * 1024 * 1024;
 
 /** Options of the connections to the other nodes. */
 export interface GrpcTransportOptions extends Dial {

@@ -4,12 +4,7 @@
  * has a majority and is serving. A node of the other side stops with `OtherHistoryError`.
  */
 import type { Clock } from "../../base/clock.ts";
-import {
-  historyAlertElections,
-  historyYieldElections,
-  knownPeersMax,
-  longerLogElections,
-} from "../limits.ts";
+import { knownPeersMax } from "../limits.ts";
 import type { LogPosition, Message } from "../raft/types.ts";
 import type { RaftStore } from "../store/store.ts";
 import type { Driver } from "./driver.ts";
@@ -18,6 +13,13 @@ import type { Replicated } from "./replicated.ts";
 import type { ConsensusSettings } from "./settings.ts";
 import { contradicts, differ, extended, type Timeline } from "./timeline.ts";
 import type { Hello } from "./transport.ts";
+
+/** Election timeouts for which a node with another history must lead. A leader without a majority lasts two. */
+const historyYieldElections = 3;
+/** Election timeouts after which another history that has not ended raises the alert. */
+const historyAlertElections = 15;
+/** Election timeouts for which candidates wait for a peer that has come with more committed entries. */
+const longerLogElections = 5;
 
 export interface HistoryGuardParts {
   readonly store: Pick<RaftStore, "view" | "incarnation">;

@@ -9,7 +9,6 @@ import type { Clock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import {
   leaseRenewalsMax,
-  leaseRenewalsWaitingMax,
   leaseRenewalsWaitMs,
   leaseSweepMs,
 } from "../limits.ts";
@@ -24,6 +23,9 @@ import type { Member } from "./members.ts";
 import { notLeader } from "./not_leader.ts";
 import type { ReplicatedState } from "./replicated_state.ts";
 import { Rounds } from "./rounds.ts";
+
+/** Heartbeats that wait for the leader on one node. More are ResourceExhausted. */
+export const leaseRenewalsWaitingMax = 200_000;
 
 /** The result of a heartbeat. */
 export type LeaseRenewal =

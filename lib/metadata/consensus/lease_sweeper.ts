@@ -5,11 +5,17 @@
  * suspended, its leases get that time back, because their heartbeats are still unread.
  */
 import type { Clock } from "../../base/clock.ts";
-import { leaseSweepMax, leaseSweepMs } from "../limits.ts";
+import { leaseSweepMs } from "../limits.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command, LeaseRef } from "../../../proto/messages/state.ts";
 import type { LeaseTable } from "../registry/lease.ts";
 import { onBeat, type Scheduler } from "../../base/scheduler.ts";
+
+/**
+ * Leases that one check ends. The others follow with the next one, as watchers could not get all
+ * events at once.
+ */
+const leaseSweepMax = 1_000;
 
 /** Applies a command. Never rejects. */
 export type LeaseProposal = (

@@ -11,18 +11,18 @@ import type { LeaseKeeper } from "./lease_keeper.ts";
 import type { ReplicatedState } from "./replicated_state.ts";
 import { abortable } from "../../base/abortable.ts";
 import { messageOf } from "../../base/errors.ts";
-import {
-  loneRenewalsPerLease,
-  longNodeLeaseForMs,
-  nodeLeaseFactorMax,
-  nodeLeaseMs,
-  nodeLeaseMsMax,
-  nodeLeaveMs,
-  nodeRenewalsPerLease,
-} from "../limits.ts";
+import { nodeLeaseMs, nodeLeaseMsMax, nodeLeaveMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { LeaseKind } from "../../../proto/messages/state.ts";
 import { onBeat, type Scheduler } from "../../base/scheduler.ts";
+
+/** Renewals in the time of a node's lease. A node keeps its lease through a stall of all but one of these intervals. */
+export const nodeRenewalsPerLease = 10;
+/** The same for a node without others. Its lease matters only when a second node joins. */
+const loneRenewalsPerLease = 5;
+/** Each loss doubles the lease of a node, up to this factor. After this time without a loss, it has its normal length again. */
+const nodeLeaseFactorMax = 8;
+const longNodeLeaseForMs = 300_000;
 
 export interface NodeLeaseParts {
   readonly replicated: ReplicatedState;

@@ -7,14 +7,6 @@ import { pause } from "../../base/pause.ts";
 import { systemClock } from "../../base/clock.ts";
 import { backoffMs } from "../../base/retry.ts";
 import { Code, type ConveyorError } from "../../base/errors.ts";
-import {
-  peerBackoffMs,
-  peerBackoffMsMax,
-  peerDialTimeoutMs,
-  peerDialTimeoutMsMax,
-  peerDialTimerMs,
-  peerStartMs,
-} from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
 import { systemScheduler, type Timers } from "../../base/scheduler.ts";
@@ -24,6 +16,20 @@ import type { Message } from "../raft/types.ts";
 import { type PeerAddress, PeerStream } from "./peer_stream.ts";
 import { SendQueue } from "./send_queue.ts";
 import type { TransportEvents } from "./transport.ts";
+
+/** First and longest pause before a peer is dialled again. */
+const peerBackoffMs = 25;
+const peerBackoffMsMax = 1_000;
+/**
+ * First and longest time for a dialled peer to answer. Then it is dialled again. The time is long,
+ * because grpc-js keeps the socket of a cancelled attempt as long as the peer does.
+ */
+export const peerDialTimeoutMs = 1_000;
+const peerDialTimeoutMsMax = 5 * 60_000;
+/** Time for a peer to answer for the first time. Then the log warns of it. */
+const peerStartMs = 3_000;
+/** grpc-js keeps a timer this long for a dial, even if its channel closes. A link that closes waits for it. */
+const peerDialTimerMs = 250;
 
 /** Pauses between attempts to reach a peer. */
 export const redialPolicy: Parameters<typeof backoffMs>[0] = {

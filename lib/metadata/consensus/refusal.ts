@@ -1,13 +1,12 @@
 /** The errors of requests that were not accepted. */
 import { Code, ConveyorError } from "../../base/errors.ts";
-import {
-  commandBytesMax,
-  overloadPauseMs,
-  uncommittedBytesMax,
-} from "../limits.ts";
+import { commandBytesMax, uncommittedBytesMax } from "../limits.ts";
 import { leaderlessKey } from "../../base/metadata_keys.ts";
 import type { Refusal } from "../raft/types.ts";
 import { noLeaderReason } from "./not_leader.ts";
+
+/** Pause that an overloaded router requests from its callers. */
+const overloadPauseMs = 500;
 
 /** The error for a request that the core refused. The request had no effect. */
 export function refusalError(refusal: Refusal): ConveyorError {

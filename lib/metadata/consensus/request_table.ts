@@ -3,7 +3,12 @@
  * lost. It then gets the same answer, and the state does not change. The table is part of the
  * replicated state, so every node drops a request at the same entry.
  */
-import { requestsKeptBytesMax, requestsKeptMax } from "../limits.ts";
+
+/**
+ * Requests with stored answers, for repeats, and the bytes of these. The oldest are deleted first.
+ */
+export const requestsKeptMax = 65_536;
+export const requestsKeptBytesMax = 16 * 1024 * 1024;
 
 /**
  * Answers by request, oldest first. An answer is kept as hexadecimal text, which is the smallest copy. Its

@@ -2,13 +2,14 @@
  * Queues messages for one peer. Votes and heartbeats overtake appends and their answers, which keep
  * their order. The number of messages and their bytes are limited.
  */
-import {
-  raftFrameBytesMax,
-  raftQueueBytesMax,
-  raftQueueMessagesMax,
-} from "../limits.ts";
 import type { Message, MessageType } from "../raft/types.ts";
 import { messageBytes } from "./message_codec.ts";
+
+/** Size of a frame with several Raft messages. A larger message goes alone. */
+export const raftFrameBytesMax = 256 * 1024;
+/** Raft messages that wait for one peer. More are dropped, and Raft sends them again. */
+export const raftQueueMessagesMax = 10_000;
+export const raftQueueBytesMax = 32 * 1024 * 1024;
 
 /** The queue of one peer. */
 export class SendQueue {

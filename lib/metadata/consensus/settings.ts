@@ -2,18 +2,18 @@
  * Resolves the election times and log limits of a node. All nodes of a cluster should have the same
  * times. They may differ for a while, for instance during a change of the configuration.
  */
-import {
-  electionTimeoutMs,
-  heartbeatIntervalMs,
-  logTailEntries,
-  snapshotLogBytes,
-} from "../limits.ts";
+import { electionTimeoutMs, heartbeatIntervalMs } from "../limits.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
 import {
   optionNames,
   refuseUnknownOptions,
 } from "../../base/unknown_options.ts";
+
+/** Size of the log after which a snapshot is created. */
+export const snapshotLogBytes = 32 * 1024 * 1024;
+/** Entries kept before a snapshot, so that a node slightly behind needs no snapshot. */
+const logTailEntries = 10_000;
 
 /** Options of a node in a cluster. */
 export interface ConsensusOptions {

@@ -13,12 +13,16 @@ import { systemRandom } from "../../base/random.ts";
 import { backoffMs } from "../../base/retry.ts";
 import type { Channel } from "../../net/channel.ts";
 import { openChannel } from "../../net/late_channel.ts";
-import { snapshotAttempts, snapshotStallMs } from "../limits.ts";
 import type { Message } from "../raft/types.ts";
 import type { SnapshotManifest } from "../store/store.ts";
 import { redialPolicy } from "./peer_link.ts";
 import type { PeerAddress } from "./peer_stream.ts";
 import { chunkFrame, headerFrame } from "./snapshot_frame.ts";
+
+/** Time without a stored chunk after which a snapshot transfer has failed. */
+const snapshotStallMs = 10_000;
+/** Failed transfers in a row after which Raft learns that the snapshot failed. */
+export const snapshotAttempts = 5;
 
 const { sendSnapshot } = raftService.methods;
 

@@ -4,7 +4,9 @@
  * the start of any node takes a random step. Other elections take a step of 1.
  */
 import type { Random } from "../../base/random.ts";
-import { termStepMax } from "../limits.ts";
+
+/** Largest random step of a term. Two histories draw the same step once in so many restores. */
+const termStepMax = 100_000;
 
 export class TermSteps {
   readonly #electionTicks: number;

@@ -3,8 +3,12 @@
  * of an instance's points is proportional to its weight. If an instance joins or leaves, only the
  * keys next to its points move.
  */
-import { ringPointsPerWeight, ringWeightMax } from "../limits.ts";
 import { hashPair, hashText } from "./rendezvous.ts";
+
+/** Points on the ring of consistent hashing for each unit of weight. */
+const ringPointsPerWeight = 100;
+/** Upper bound for a weight on the ring. Larger ones count as this. */
+const ringWeightMax = 32;
 
 /** A member of the ring. */
 export interface RingMember {

@@ -4,11 +4,7 @@
  * services that are no longer registered.
  */
 import { Code } from "../../base/errors.ts";
-import {
-  checkpointBytesMax,
-  checkpointBytesTotalMax,
-  checkpointOffsetsMax,
-} from "../limits.ts";
+import { checkpointBytesMax, checkpointBytesTotalMax } from "../limits.ts";
 import type { PartitionOffsets } from "../../../proto/messages/checkpoint.ts";
 import type {
   Checkpoint,
@@ -27,6 +23,9 @@ import type {
   Refused,
   SnapshotEntries,
 } from "./types.ts";
+
+/** Positions of a checkpoint. More are InvalidArgument. */
+export const checkpointOffsetsMax = 65_536;
 
 /** The value of `replaces` for a service that has no checkpoint yet. */
 export const noCheckpoint = "-";

@@ -8,12 +8,7 @@
  * generation of a group, even if it affects many members.
  */
 import { Code } from "../../base/errors.ts";
-import {
-  groupMembersMax,
-  groupPartitions,
-  groupPartitionsMax,
-  groupsMax,
-} from "../limits.ts";
+import { groupPartitions } from "../limits.ts";
 import { assignPartitions, partitionMoves } from "../registry/group.ts";
 import type {
   Group,
@@ -38,6 +33,13 @@ import type {
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
+
+/** Groups with members. One more is ResourceExhausted. */
+export const groupsMax = 10_000;
+/** Members of a group. One more is ResourceExhausted. */
+export const groupMembersMax = 10_000;
+/** Upper bound for the partitions of a group. A larger parallelism counts as this. */
+export const groupPartitionsMax = 10_000;
 
 /** Read access to the groups. */
 export interface GroupsView {

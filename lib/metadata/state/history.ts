@@ -10,12 +10,14 @@ import type {
 } from "../../../proto/messages/state.ts";
 import {
   historyBytesMax,
-  historyChangeBytes,
   pipelineChangesMax,
   pipelineHistoryBytesMax,
 } from "../limits.ts";
 import type { PipelinesView } from "./pipelines.ts";
 import type { Aggregate, Outcome, SnapshotEntries } from "./types.ts";
+
+/** What a change counts in the bounds of the history, besides the configuration that it keeps. */
+export const historyChangeBytes = 1024;
 
 type Change = Readonly<PipelineChange>;
 

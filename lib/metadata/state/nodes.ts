@@ -6,7 +6,6 @@
  * offsets that it pulled under its generation, and commits under an older generation are refused.
  */
 import { Code } from "../../base/errors.ts";
-import { routerNodesMax } from "../limits.ts";
 import type { HeldLease } from "../registry/lease.ts";
 import {
   chooseByRendezvous,
@@ -34,6 +33,9 @@ import type {
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
+
+/** Registered routers. One more is ResourceExhausted. */
+export const routerNodesMax = 1_000;
 
 /** The node that pulls a partition, and the generation in which it does. */
 export interface PullOwner {

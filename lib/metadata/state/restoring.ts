@@ -5,7 +5,7 @@
  * renews the lease of the restore, so an abandoned restore is removed.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { restoreBytesMax, restoreIdleMs } from "../limits.ts";
+import { restoreBytesMax } from "../limits.ts";
 import type { HeldLease } from "../registry/lease.ts";
 import {
   type BeginRestore,
@@ -27,6 +27,9 @@ import type {
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
+
+/** Time without the next part after which a restore is cancelled, as its node has probably died. */
+export const restoreIdleMs = 60_000;
 
 /** The parts received so far, and the state built from them. */
 export class Restoring implements Aggregate {

@@ -3,10 +3,12 @@
  * code, a field, the rule and the bad value. A refused command changes nothing.
  */
 import { Code, quote } from "../../base/errors.ts";
-import { idCharsMax } from "../limits.ts";
 import type { Done, Refused, StateEvent } from "./types.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Answer } from "../../../proto/messages/state.ts";
+
+/** Characters of an id in the state. A longer one is InvalidArgument. */
+export const idCharsMax = 512;
 
 export function refuse(
   code: Code,

@@ -3,7 +3,7 @@
  * name, so that equal registrations are stored as equal bytes.
  */
 import { Code } from "../../base/errors.ts";
-import { leaseTtlMsMax, serviceCharsMax, serviceLabelsMax } from "../limits.ts";
+import { leaseTtlMsMax, serviceLabelsMax } from "../limits.ts";
 import { HealthStatus } from "../../../proto/messages/common.ts";
 import type {
   ServiceHealth,
@@ -13,6 +13,9 @@ import type { Service } from "../../../proto/messages/state.ts";
 import { badPullPartitions } from "./pull_assignments.ts";
 import { badId, refuse } from "./rules.ts";
 import type { Refused, RegisteredService } from "./types.ts";
+
+/** Characters of all texts of a service. More are InvalidArgument. */
+export const serviceCharsMax = 65_536;
 
 const portMax = 65_535;
 /**

@@ -4,7 +4,6 @@
  * is unhealthy. It is removed one lease time later, unless a heartbeat arrives before.
  */
 import { Code } from "../../base/errors.ts";
-import { servicesMax } from "../limits.ts";
 import type { HeldLease } from "../registry/lease.ts";
 import {
   HealthStatus,
@@ -34,6 +33,9 @@ import type {
   StateEvent,
 } from "./types.ts";
 import { sourceIdLabel } from "./pull_assignments.ts";
+
+/** Registered services. One more is ResourceExhausted. */
+export const servicesMax = 1_000_000;
 
 /** Selects services. A field that is missing or empty matches all services. */
 export interface ServiceQuery {

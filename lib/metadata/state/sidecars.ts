@@ -4,7 +4,6 @@
  * leader knows them, and sends no assignment twice and forgets none.
  */
 import { Code } from "../../base/errors.ts";
-import { sidecarsMax } from "../limits.ts";
 import type { HeldLease } from "../registry/lease.ts";
 import type { PlaceableSidecar } from "../registry/placement.ts";
 import { hashText } from "../registry/rendezvous.ts";
@@ -34,6 +33,9 @@ import type {
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
+
+/** Registered sidecars. One more is ResourceExhausted. */
+export const sidecarsMax = 100_000;
 
 /** Read access to the sidecars. */
 export interface SidecarsView {

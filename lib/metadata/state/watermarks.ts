@@ -5,7 +5,7 @@
  * does not hold back the others.
  */
 import { Code } from "../../base/errors.ts";
-import { snapshotPartitions, watermarksMax } from "../limits.ts";
+import { snapshotPartitions } from "../limits.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
 import type {
   PartitionWatermark,
@@ -30,6 +30,9 @@ import {
   uint64Of,
   wholeOf,
 } from "./uint64_words.ts";
+
+/** Partitions with a watermark, over all sources. One more is ResourceExhausted. */
+export const watermarksMax = 1_000_000;
 
 /**
  * Words of a row. Rows are compared by time, which comes first: seconds since the year 1, so that

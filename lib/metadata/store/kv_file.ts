@@ -5,7 +5,6 @@
  */
 import { ConveyorError, messageOf } from "../../base/errors.ts";
 import { openDatabaseFile } from "../../base/database_file.ts";
-import { kvPageValuesAtOnce } from "../limits.ts";
 import { isCut } from "./cut_file.ts";
 import { damageReasons, hasFatalDamage } from "./fatal_damage.ts";
 import { FileLock } from "./file_lock.ts";
@@ -14,6 +13,9 @@ import type { KvDraft } from "./kv_draft.ts";
 import { makePrivate, privateFolderMode } from "./private_files.ts";
 import { StorageError } from "./storage_error.ts";
 import { StoreMark } from "./store_mark.ts";
+
+/** Values of a page that are decoded in one turn of the event loop. */
+const kvPageValuesAtOnce = 125;
 
 /** Path of the file. */
 export interface KvFile {

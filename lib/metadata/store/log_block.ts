@@ -3,7 +3,7 @@
  * several values. Each block contains the checksum of the previous one. So a whole but outdated
  * block, left by a lost write, is detected.
  */
-import { logBlockBytesMax } from "../limits.ts";
+import { kvValueBytesMax } from "../limits.ts";
 import type { Entry, EntryType } from "../raft/types.ts";
 import {
   openRecord,
@@ -13,6 +13,9 @@ import {
   seal,
   unseal,
 } from "./record.ts";
+
+/** Size of a log block with several entries. A larger entry takes several values. */
+const logBlockBytesMax = kvValueBytesMax;
 
 const types: readonly EntryType[] = ["normal", "confChange", "confChangeV2"];
 /** Largest header of an entry: term, type and length. */

@@ -3,8 +3,14 @@
  * the disk idle, and do not queue behind large ones.
  */
 import { pause } from "../../base/pause.ts";
-import { slowWritePauseMs, slowWritesPerPause } from "../limits.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
+
+/**
+ * Number of commits after which slow disk work (snapshots, deletes) pauses, and the length of the
+ * pause. So urgent writes are delayed by one commit in a hundred only.
+ */
+const slowWritesPerPause = 2;
+const slowWritePauseMs = 50;
 
 /** Counts steps and pauses between them. */
 export class Pace {

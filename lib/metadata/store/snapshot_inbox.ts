@@ -5,11 +5,13 @@
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
-import { receivedSnapshotsMax } from "../limits.ts";
 import { sameSnapshot } from "./manifest.ts";
 import type { SnapshotStore } from "./snapshot_store.ts";
 import { SnapshotTally } from "./snapshot_tally.ts";
 import type { SnapshotManifest, SnapshotReceiver } from "./store.ts";
+
+/** Received snapshots that are not installed yet. With one more, the oldest is deleted. */
+const receivedSnapshotsMax = 2;
 
 /** A snapshot that is being received, or is complete. */
 interface Arrival {

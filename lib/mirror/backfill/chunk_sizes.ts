@@ -1,11 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /** Chooses the rows of each query by the size of the rows before it, and lets small queries share a request. */
-import {
-  chunkBytes,
-  chunkFirstRows,
-  chunkRowsMax,
-  copyGroupTables,
-} from "../limits.ts";
+import { chunkBytes, copyGroupTables } from "../limits.ts";
+
+/** Rows of a table's first chunk, and of any chunk. More go into the next. */
+export const chunkFirstRows = 1_000;
+const chunkRowsMax = 50_000;
 
 interface Size {
   readonly limit: number;

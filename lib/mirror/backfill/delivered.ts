@@ -4,8 +4,10 @@
  */
 import { inTime } from "../../base/pause.ts";
 import type { StageMemory } from "../../connector/contract.ts";
-import { deliveredSaveMs } from "../limits.ts";
 import type { CopyProgress } from "./progress.ts";
+
+/** Time for the cluster to store what an ending read has sent. Without that, a failover costs a copy. */
+const deliveredSaveMs = 2_000;
 
 export const aheadWarning =
   "All tables are copied again, because the server may lack transactions that were delivered before a failover";

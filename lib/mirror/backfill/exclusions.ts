@@ -10,7 +10,10 @@ import {
   type LetterCase,
   matcherOf,
 } from "../../connector/names/table_patterns.ts";
-import { goneExclusionsMax, heldPartsMax, siblingNamesMax } from "../limits.ts";
+import { goneExclusionsMax, heldPartsMax } from "../limits.ts";
+
+/** Columns that are compared between a new table and the table of an excluded column. Later columns do not count. */
+const siblingNamesMax = 32;
 
 export interface ExclusionOptions {
   readonly exclude_columns?: readonly string[] | undefined;

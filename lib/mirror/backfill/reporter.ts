@@ -13,8 +13,11 @@ import {
   reportName,
   type TableReport,
 } from "../copy_report.ts";
-import { copyLateMs, copyReportMs } from "../limits.ts";
+import { copyLateMs } from "../limits.ts";
 import { type CopyProgress, hasCopy, progressOf } from "./progress.ts";
+
+/** Pause between two reports of a mirror's source for the status. */
+const copyReportMs = 2_000;
 
 export interface ReportParts {
   /** `heldBytes` is the log that the server keeps for this source. */

@@ -2,8 +2,10 @@
 import type { Log } from "../../base/log.ts";
 import type { StageMemory, TableName } from "../../connector/contract.ts";
 import { unfollowedName } from "../copy_report.ts";
-import { unfollowedTablesMax } from "../limits.ts";
 import type { CopyProgress } from "./progress.ts";
+
+/** Copies that the status names because their source no longer sends them. It forgets the oldest. */
+const unfollowedTablesMax = 20;
 
 /** The name of the text in the memory of the stage. */
 const sentName = "sent";

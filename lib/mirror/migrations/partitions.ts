@@ -5,9 +5,11 @@ import type {
   SourcePartition,
   TableNotice,
 } from "../../data/table_change.ts";
-import { mirrorKeptPartitionsMax } from "../limits.ts";
 import { unionOf } from "./row_sets.ts";
 import type { Description, MigrationStep } from "./steps.ts";
+
+/** Old partitions of a table whose kept rows a mirror remembers. It joins older ones, or else any row may be of an old partition. */
+export const mirrorKeptPartitionsMax = 500;
 
 type Kept = Pick<Description, "kept" | "hasUnlisted">;
 

@@ -3,9 +3,12 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { BacklogInspector } from "../../connector/inspection.ts";
-import { verifyPollFirstMs, verifyPollMs, verifyStallMs } from "../limits.ts";
+import { verifyPollFirstMs, verifyPollMs } from "../limits.ts";
 import { type Activity, activity } from "./comparison.ts";
 import { shellWord } from "../../base/option_words.ts";
+
+/** `verify` fails if what it waits for does not move for this long. */
+const verifyStallMs = 60_000;
 
 export interface Backlogs {
   readonly pipelineId: string;

@@ -16,7 +16,6 @@ import type {
 } from "../../connector/inspection.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import type { RowSet } from "../../data/table_change.ts";
-import { verifyLookUpKeys, verifySuspectsMax } from "../limits.ts";
 import { keptRows } from "../migrations/partitions.ts";
 import { hasRow } from "../migrations/row_sets.ts";
 import { tableLabel } from "../stops.ts";
@@ -31,6 +30,11 @@ import {
   type Suspect,
   suspectOf,
 } from "./suspects.ts";
+
+/** Rows that differ and have no verdict yet. With this many, `verify` judges them before it reads on. */
+const verifySuspectsMax = 10_000;
+/** Keys of one query for such rows. */
+const verifyLookUpKeys = 1_000;
 
 export interface Sides extends Pick<Remembered, "kept" | "present"> {
   readonly source: Pick<SourceInspector, "scan" | "lookUp" | "lacks">;

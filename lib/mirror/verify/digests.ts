@@ -18,14 +18,16 @@ import type {
 } from "../../connector/inspection.ts";
 import {
   digestBuckets,
-  digestPageMs,
-  digestPageRowsMax,
   digestPageRowsMin,
   digestRounds,
   inspectionPageRows,
 } from "../limits.ts";
 import type { Activity } from "./comparison.ts";
 import { BucketBalance, type Side, UnmatchedRows } from "./digest_balance.ts";
+
+/** The time that a page of digests aims at, and its most rows. More go into the next page. */
+const digestPageMs = 1_000;
+const digestPageRowsMax = 250_000;
 
 export type DigestSides = Readonly<Record<Side, DigestInspector>>;
 

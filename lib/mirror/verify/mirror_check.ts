@@ -9,7 +9,6 @@ import type { Recopy, TableName } from "../../connector/contract.ts";
 import type { InspectedTable, RowKey } from "../../connector/inspection.ts";
 import type { StoredWait } from "../copy_report.ts";
 import { idOf } from "../migrations/descriptions.ts";
-import { verifyProgressMs, verifyResponseRows } from "../limits.ts";
 import {
   activity,
   Comparison,
@@ -19,6 +18,11 @@ import {
 import type { Remembered } from "./remembered.ts";
 import { passSmallTables } from "./small_tables.ts";
 import { Tally } from "./tally.ts";
+
+/** Pause between two reports of the progress of `verify`. */
+const verifyProgressMs = 1_000;
+/** Rows that one response names. */
+const verifyResponseRows = 200;
 
 export interface MirrorParts extends Sides, Remembered {
   tables(): Promise<readonly InspectedTable[]>;

@@ -5,7 +5,9 @@
  * target was neither behind nor ahead at the second look. So the row is wrong.
  */
 import type { Difference } from "../../connector/inspection.ts";
-import { verifyChangesMax } from "../limits.ts";
+
+/** A row that differs and has changed between this many looks is busy. */
+const verifyChangesMax = 3;
 
 /** One look at a row that differs. */
 export interface Sighting extends Omit<Difference, "index"> {

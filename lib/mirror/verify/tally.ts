@@ -1,8 +1,12 @@
 // Pure: no I/O, no clock, no randomness.
 /** Counts the findings of one table, and decides how to repair it. */
 import type { RowKey } from "../../connector/inspection.ts";
-import { cutoverBusyKeysMax, verifyRepairKeysMax } from "../limits.ts";
 import type { ComparisonEvent } from "./comparison.ts";
+
+/** Wrong rows of a table that are repaired by their keys. With more, the table is copied again. */
+export const verifyRepairKeysMax = 1_000;
+/** Busy rows of a table that a proof of `cutover` lists. With more, the switch verifies the whole table. */
+export const cutoverBusyKeysMax = 10_000;
 
 export type Repair =
   | { readonly kind: "none" | "copy" }

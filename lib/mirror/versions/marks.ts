@@ -2,8 +2,10 @@
 import { systemClock } from "../../base/clock.ts";
 import type { TableName } from "../../connector/contract.ts";
 import type { History } from "../history.ts";
-import { mirrorIdleMs } from "../limits.ts";
 import type { MirrorStore } from "./store.ts";
+
+/** After this time without a write to a table, a mirror checks that the target still has the last one. */
+const mirrorIdleMs = 1_000;
 
 /** Belongs to one session, which ends at an error. */
 export class Marks {

@@ -7,11 +7,7 @@ import type {
   TableName,
 } from "../../connector/contract.ts";
 import type { ChangeCursor } from "../cursor.ts";
-import {
-  mirrorChecksAtOnce,
-  mirrorLanes,
-  mirrorReadKeysMax,
-} from "../limits.ts";
+import { mirrorReadKeysMax } from "../limits.ts";
 import type { MigrationStep } from "../migrations/steps.ts";
 import type { MirrorOptions } from "../options.ts";
 import { checkMirror } from "../owners.ts";
@@ -25,6 +21,10 @@ import type { MirrorStore } from "./store.ts";
 import { StoreCopy } from "./store_copy.ts";
 import type { StoreListing } from "./store_inspector.ts";
 import { StoreMigration } from "./store_migration.ts";
+
+/** Tables that a mirror writes, and that `apply` checks, at the same time, if each needs its own requests. Others wait. */
+const mirrorLanes = 8;
+const mirrorChecksAtOnce = 16;
 
 /** Without `listingOf`, `verify` refuses the mirror, and it cannot tell the rows of partitions apart. */
 export function storeDriver<

@@ -3,10 +3,12 @@ import type { ListedProblem } from "../../../proto/messages/router.ts";
 import type { LogLine } from "../../base/log.ts";
 import type { Problem } from "../../base/problem.ts";
 import { timestampOf } from "../../base/wire_time.ts";
-import { problemTextCharsMax } from "../limits.ts";
 import type { Related } from "../../../proto/messages/common.ts";
 import { type ProblemKind, problemKinds } from "./kinds.ts";
 import { shellWord } from "../../base/option_words.ts";
+
+/** A longer text of a problem is cut. */
+const problemTextCharsMax = 1_000;
 
 /** Says what is wrong now. It is called at each look, so it must cost next to nothing for idle pipelines. */
 export type Finder = () => Iterable<Finding>;

@@ -7,14 +7,16 @@ import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { log, warningOnce } from "../../base/log.ts";
 import { timestampOf } from "../../base/wire_time.ts";
-import {
-  historyRenewMs,
-  problemRepeatsMax,
-  problemResumesMs,
-  problemsListedMax,
-} from "../limits.ts";
+import { problemsListedMax } from "../limits.ts";
 import { keyOf } from "./finding.ts";
 import { beginMsOf, endMsOf } from "./merged_report.ts";
+
+/** Entries of one problem in the history. The shortest is removed. */
+export const problemRepeatsMax = 20;
+/** A problem that is found again this soon after a stop keeps the time when it began. */
+const problemResumesMs = 600_000;
+/** Time between writes of the history while a problem is open. A crash shortens the problem by this much at most. */
+const historyRenewMs = 60_000;
 
 export interface HistoryFile {
   read(): Promise<string | undefined>;

@@ -12,18 +12,18 @@ import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { type Log, log } from "../../base/log.ts";
 import { onBeat, type Scheduler } from "../../base/scheduler.ts";
-import {
-  problemCausesMax,
-  problemLookMs,
-  relapseMarginMs,
-  undecidedMsMax,
-} from "../limits.ts";
+import { problemLookMs, undecidedMsMax } from "../limits.ts";
 import type { Metric } from "../sample.ts";
 import { problemWithRelated } from "../../base/related.ts";
 import { type Finder, type Finding, listed, type ShownIds } from "./finding.ts";
 import { ProblemHistory } from "./history.ts";
 import { problemKinds } from "./kinds.ts";
 import { mergedReport } from "./merged_report.ts";
+
+/** Different causes of one problem in the history. Later ones are left out. */
+const problemCausesMax = 4;
+/** A problem that has come back must stay away this much longer than the last time to end. */
+const relapseMarginMs = 8_000;
 
 export interface ProblemListParts {
   /** "router 1". */

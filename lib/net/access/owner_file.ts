@@ -13,7 +13,9 @@ import { dialForm, isLocalAddress } from "../../base/address_forms.ts";
 import { shellWord } from "../../base/option_words.ts";
 import { forbiddenAddress, processPermits } from "../../base/permissions.ts";
 import { systemReasonOf } from "../../base/platform.ts";
-import { ownerFileBytesMax } from "../limits.ts";
+
+/** Size of a file with an owner's token. A larger file is none, and is not read. */
+const ownerFileBytesMax = 4_096;
 
 export const ownerFileName = "owner.token";
 

@@ -3,7 +3,9 @@
  * Bounds the bytes that all calls of a server have received and not read. Windows bound only one connection, and
  * a message must arrive whole before anyone can refuse it. So the server ends calls, and their clients try again.
  */
-import { heldFreeBytes } from "../limits.ts";
+
+/** A call that holds no more than this is never ended to save memory. */
+const heldFreeBytes = 16 * 1024;
 
 export interface HoldingCall {
   /** True if its reader waits for room. */

@@ -4,12 +4,12 @@
  * call shows who has connected. So a connection above the bound stays as a surplus one, until that call decides.
  * Urgent calls, such as those between routers, have a reserve above both bounds.
  */
-import {
-  callsPerConnection,
-  connectionCallsMin,
-  surplusConnectionsMax,
-  urgentReserveShare,
-} from "../limits.ts";
+import { connectionCallsMin, urgentReserveShare } from "../limits.ts";
+
+/** Under a memory limit, a port has so many open calls for each connection that it can have. Further calls are refused. */
+const callsPerConnection = 4;
+/** Connections above the bound that wait for their first call. With one more, the oldest is closed. */
+export const surplusConnectionsMax = 128;
 
 export interface CrowdOptions {
   readonly connectionsMax: number;

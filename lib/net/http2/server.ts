@@ -5,7 +5,6 @@ import type { Server, Socket } from "node:net";
 import tls from "node:tls";
 import { clearTimeout, setTimeout } from "node:timers";
 import {
-  answerStalledMs,
   concurrentStreamsMax,
   handshakeTimeoutMs,
   tlsConnectionWeight,
@@ -22,6 +21,12 @@ import type { ReceivedHeaders, SentHeaders } from "./protocol/header_fields.ts";
 import type { StreamState } from "./protocol/stream_state.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import { Stream } from "./stream.ts";
+
+/**
+ * Time without progress after which a complete answer is dropped because the client does not read
+ * it.
+ */
+const answerStalledMs = 5 * 60_000;
 
 /** What all clients of a server can make it hold. */
 export interface PortBounds {

@@ -9,11 +9,7 @@ import type { TLSSocket } from "node:tls";
 import process from "node:process";
 import { clearTimeout, setTimeout } from "node:timers";
 import { systemClock } from "../../base/clock.ts";
-import {
-  answersReadTimeoutMs,
-  handshakeTimeoutMs,
-  socketEndTimeoutMs,
-} from "../limits.ts";
+import { handshakeTimeoutMs } from "../limits.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { codedError } from "./errors.ts";
 import { ConnectionError, errorCodes } from "./protocol/codes.ts";
@@ -28,6 +24,13 @@ import type { StreamState } from "./protocol/stream_state.ts";
 import { readSocket } from "./socket_reader.ts";
 import { type OnWritten, SocketWriter } from "./socket_writer.ts";
 import type { Stream } from "./stream.ts";
+
+/** Time for a peer to read the last frames of a connection that ends. */
+const socketEndTimeoutMs = 1_000;
+/**
+ * Time for a client to read the last answers and the GOAWAY when a server closes the connection.
+ */
+const answersReadTimeoutMs = 5_000;
 
 /** Options that node:http2 does not have. */
 export interface SessionOptions {

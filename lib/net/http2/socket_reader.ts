@@ -10,10 +10,14 @@
  */
 import type { Socket } from "node:net";
 import process from "node:process";
-import { readBufferBytes, tlsReadBytes } from "../limits.ts";
 import { releaseWarning } from "../runtime/deno_release.ts";
 import { bytesOf } from "../runtime/message_stream.ts";
 import { releaseBytes } from "../runtime/release_bytes.ts";
+
+/** Largest read from a plain socket. The rest comes with the next read. */
+const readBufferBytes = 256 * 1024;
+/** Largest read with TLS. Deno keeps memory of this size for each connection. */
+const tlsReadBytes = 64 * 1024;
 
 /** Processes received bytes. They are valid until it returns. */
 type Read = (chunk: Uint8Array) => void;

@@ -4,10 +4,13 @@
  */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { joinedBytesMax, tlsWriteBytes } from "../limits.ts";
+import { joinedBytesMax } from "../limits.ts";
 import { atTurnEnd } from "../../base/scheduler.ts";
 import { JoinedWrites } from "./joined_writes.ts";
 import type { Connection, ConnectionOutput } from "./protocol/connection.ts";
+
+/** Largest write with TLS. Deno encrypts so much at a time, but first copies a whole write into new memory. */
+const tlsWriteBytes = 48 * 1024;
 
 /** Called with a large message when the socket no longer reads its memory. */
 export type OnWritten = (message: Uint8Array) => void;

@@ -3,7 +3,9 @@
  * minute. Opening it again would not help, as the work would stop at the same long step each time.
  */
 import { inTime } from "../../base/pause.ts";
-import { streamSilenceMs } from "../limits.ts";
+
+/** Longest silence of a stream that must not be reset, because its work would end. */
+const streamSilenceMs = 5_000;
 
 /** Yields `responses`, and an empty message after each `silenceMs` without one. */
 export async function* neverIdle<O>(

@@ -3,7 +3,6 @@
  */
 import {
   concurrentStreamsMax,
-  connectionIdleMs,
   keepaliveTimeMs,
   keepaliveTimeoutMs,
   messageBytesMax,
@@ -20,6 +19,11 @@ import {
   optionNames,
   refuseUnknownOptions,
 } from "../../base/unknown_options.ts";
+
+/**
+ * Time without a call after which a server closes a connection. The client reconnects by itself.
+ */
+export const connectionIdleMs = 10 * 60_000;
 
 /** TLS of a server, as PEM text. */
 export interface ServerTlsOptions {

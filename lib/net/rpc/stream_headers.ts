@@ -9,8 +9,10 @@ import {
   setImmediate,
   setTimeout,
 } from "node:timers";
-import { heldHeadersMsMax } from "../limits.ts";
 import { grpc } from "../runtime/grpc.ts";
+
+/** Time that a passed stream waits for the router's headers. Then it opens anyway, because a proxy can hold them back. */
+const heldHeadersMsMax = 1_000;
 
 /** grpc-js sends nothing if an answer has brought the headers, or if the caller has left. */
 interface OpenedCall {

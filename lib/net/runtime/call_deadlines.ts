@@ -13,8 +13,10 @@ import { Code } from "../../base/errors.ts";
 import { timeoutMsMax } from "../../base/limits.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { atTurnEnd } from "../../base/scheduler.ts";
-import { deadlineTimerDelayMs } from "../limits.ts";
 import { markPatched } from "./patch_mark.ts";
+
+/** A call with a distant deadline gets its timer after at most this time. */
+export const deadlineTimerDelayMs = 100;
 
 const timeoutForm = /^\d{1,8}[HMSmun]$/;
 const unitMs: Readonly<Record<string, number>> = {

@@ -8,9 +8,14 @@
  */
 import net from "node:net";
 import { Http2SubchannelConnector } from "@grpc/grpc-js/build/src/transport.js";
-import { dialTimeoutMs } from "../limits.ts";
 import { isOwnConnection } from "./own_connections.ts";
 import { markPatched } from "./patch_mark.ts";
+
+/**
+ * Time for a TCP connection. Then the attempt ends, and the host name is resolved again, because it
+ * may have another address.
+ */
+const dialTimeoutMs = 5_000;
 
 type Dial = (
   address: net.NetConnectOpts,

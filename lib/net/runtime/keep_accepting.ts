@@ -14,7 +14,11 @@ import { isOutOfFiles, isOutOfFilesError } from "../../base/open_files.ts";
 import { denoVersion, systemCodeOf } from "../../base/platform.ts";
 import { PortStatus } from "../../base/port_outages.ts";
 import { every } from "../../base/scheduler.ts";
-import { listenBacklog, socketProbeLooks } from "../limits.ts";
+
+/** Connections that can wait for a listener. It is the default of node:net. */
+const listenBacklog = 511;
+/** A Unix socket is opened again if it has accepted nothing for this many looks after a probe. */
+const socketProbeLooks = 4;
 
 /** Resolves at the time of the next look, or as soon as the server closes. */
 type NextLook = () => Promise<void>;

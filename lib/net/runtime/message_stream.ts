@@ -4,11 +4,12 @@
  * grpc-js itself counts sixteen messages of any size.
  */
 import { Buffer } from "node:buffer";
-import {
-  streamUnreadBytesMax,
-  streamUnreadMessagesMax,
-  streamUnsentBytesMax,
-} from "../limits.ts";
+
+/** Bytes of a stream that wait in the socket. Above this, the writer waits. */
+const streamUnsentBytesMax = 256 * 1024;
+/** Bytes and messages of a stream that are read ahead. One message is always read. */
+const streamUnreadBytesMax = 256 * 1024;
+const streamUnreadMessagesMax = 16;
 
 /** The common properties of grpc-js streams, on both sides of a call. */
 export interface MessageStream {

@@ -6,8 +6,10 @@
  */
 import { createResolver } from "@grpc/grpc-js/build/src/resolver.js";
 import { processPermits } from "../../base/permissions.ts";
-import { nameLookupsMax } from "../limits.ts";
 import { markPatched } from "./patch_mark.ts";
+
+/** DNS lookups at once. More of them wait, so that threads are left for files. */
+export const nameLookupsMax = 16;
 
 interface Endpoint {
   readonly host: string;

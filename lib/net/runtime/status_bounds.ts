@@ -4,8 +4,10 @@
  * neither the code nor the reason.
  */
 import type { FieldViolation } from "../../base/errors.ts";
-import { statusBytesMax } from "../limits.ts";
 import type { Related } from "../../../proto/messages/common.ts";
+
+/** Size of an error's text and details when sent. The rest is cut and counted. */
+export const statusBytesMax = 4 * 1024;
 
 /** An error without its code. */
 export interface StatusText {

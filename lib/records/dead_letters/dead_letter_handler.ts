@@ -38,7 +38,6 @@ import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { FailedRecord, LetterBounds } from "../flow/ports.ts";
 import {
   deadLetterAgeMsMax,
-  letterClockSkewMsMax,
   letterIdsMax,
   lettersAtOnceMax,
 } from "../limits.ts";
@@ -52,6 +51,9 @@ import {
   type LetterReplayParts,
   type ReplayedLetters,
 } from "./letter_replay.ts";
+
+/** How far the clock of a process that names its own dead letters may be ahead. */
+const letterClockSkewMsMax = 60 * 60_000;
 
 /** The methods. Dead letters in answers stay bytes. */
 export interface ServedMethods

@@ -5,9 +5,11 @@
  *     ["e", id]     an empty value
  */
 import type { KvEntry } from "../../metadata/store/kv.ts";
-import { endedLettersKept } from "../limits.ts";
 import type { LetterWrite } from "./erasing_kv.ts";
 import { isNamedBySidecar } from "./letter_id.ts";
+
+/** Replayed and discarded dead letters of sidecars whose ids a router remembers, so that no spare brings them back. */
+const endedLettersKept = 50_000;
 
 const prefix = "e";
 const empty = new Uint8Array(0);

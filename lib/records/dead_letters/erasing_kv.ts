@@ -22,17 +22,25 @@ import type { MarkedKv } from "../../metadata/store/kv_file.ts";
 import { identityKey } from "../../metadata/store/kv_keys.ts";
 import { bytesOf } from "../../metadata/store/record.ts";
 import { writeFailed } from "../../metadata/store/write_failed.ts";
-import {
-  letterCommitWritesMax,
-  letterCopyBytesAtOnce,
-  letterCopyFreeBytes,
-  letterCopyValuesMax,
-  letterErasedWithinMs,
-  letterErasureDelayMs,
-  letterErasureRestFactor,
-  letterKeyBytes,
-} from "../limits.ts";
 import { encodeNote, type LetterNote, noteKey } from "./letter_note.ts";
+
+/** Time from a deletion of dead letters to their erasure from the file. Further deletions join that erasure. */
+export const letterErasureDelayMs = 15_000;
+/** The next erasure waits for this multiple of the last one's duration, as far as `letterErasedWithinMs` allows. */
+const letterErasureRestFactor = 8;
+/** Time from a deletion of dead letters to the end of their erasure. */
+const letterErasedWithinMs = 60_000;
+/** Values that an erasure copies at a time, and roughly their bytes. New dead letters wait for one such step. */
+const letterCopyValuesMax = 500;
+const letterCopyBytesAtOnce = 512 * 1024;
+/** With less free room, an erasure gives up its copy, because Raft needs the same disk. SQLite can take half of it at once. */
+const letterCopyFreeBytes = 8 * 1024 * 1024;
+/**
+ * Bytes that a commit of dead letters counts for a key, and its writes. The key of a spare has up to 100 bytes.
+ * Deno KV counts each key twice, and takes 81,920 bytes of keys in a commit.
+ */
+const letterKeyBytes = 200;
+const letterCommitWritesMax = 800;
 
 export interface LetterWrite extends KvWrite {
   /** True if it deletes or overwrites a record, or a part of one. */

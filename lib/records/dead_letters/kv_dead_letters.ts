@@ -18,7 +18,6 @@ import type {
   FailedRecord,
   LetterBounds,
 } from "../flow/ports.ts";
-import { letterSliceMax } from "../limits.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { SteadyClock } from "../../base/steady_clock.ts";
 import type { EndedLetters } from "./ended_letters.ts";
@@ -47,6 +46,9 @@ import type { LetterUsage } from "./letter_usage.ts";
 import { LetterTally } from "./letter_tally.ts";
 import type { LetterWriter } from "./letter_writer.ts";
 import { checkOpen } from "../../metadata/store/store_refusals.ts";
+
+/** Dead letters that are checked or deleted before other work gets its turn. */
+const letterSliceMax = 5_000;
 
 /** The parts of a store. */
 export interface KvDeadLettersParts extends LetterIntakeParts {

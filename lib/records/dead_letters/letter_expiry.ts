@@ -6,14 +6,16 @@ import type { Clock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { Metric } from "../../monitor/sample.ts";
-import {
-  expiredPipelinesMax,
-  letterExpiryLogMs,
-  letterSweepMs,
-} from "../limits.ts";
 import type { ExpiringLetters } from "./letter.ts";
 import type { IndexedLetter, LetterIndex } from "./letter_index.ts";
 import { withExpiring } from "./letter_tally.ts";
+
+/** Time between checks for expired dead letters. */
+export const letterSweepMs = 10_000;
+/** Time between log lines about the expiring dead letters of a pipeline. */
+const letterExpiryLogMs = 60 * 60_000;
+/** Pipelines with a counter of expired dead letters. The counter that has rested longest is removed. */
+const expiredPipelinesMax = 10_000;
 
 export interface LetterExpiryParts {
   readonly clock: Clock;

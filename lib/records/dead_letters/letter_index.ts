@@ -4,12 +4,14 @@
  * slices, so that other work is not blocked.
  */
 import { OrderedTable } from "../../metadata/state/ordered_table.ts";
-import { letterReasonsSharedMax } from "../limits.ts";
 import type { LetterCount, LetterFilter, LetterHead } from "./letter.ts";
 import { expiryMsOf, type LetterAges } from "./letter_lifetime.ts";
 import { reasonOf } from "./letter_reason.ts";
 import { type LetterBody, storedBytes } from "./letter_record.ts";
 import { LetterUsage } from "./letter_usage.ts";
+
+/** Reasons whose dead letters share one text in memory. With more, the sharing starts again. */
+const letterReasonsSharedMax = 1_000;
 
 /** Data that many dead letters share, stored once. */
 export interface LetterKind {

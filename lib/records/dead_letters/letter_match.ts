@@ -2,9 +2,11 @@
 import { RecordView } from "../../../proto/record_view.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
 import { WireError } from "../../../proto/wire.ts";
-import { searchedEscapeLevelsMax } from "../limits.ts";
 import { RecordFilter, type Verdict } from "../pipeline/record_filter.ts";
 import type { KeptLetter } from "./letter.ts";
+
+/** Levels of JSON inside strings of JSON whose escapes a search of dead letters resolves. */
+const searchedEscapeLevelsMax = 4;
 
 export type LetterMatch = (letter: KeptLetter) => Verdict;
 

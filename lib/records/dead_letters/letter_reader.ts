@@ -9,11 +9,6 @@
  * A dead letter is reported as damaged only if it still exists and cannot be read.
  */
 import { messageOf } from "../../base/errors.ts";
-import {
-  letterGapBytesMax,
-  letterReadBytesAtOnce,
-  letterReadsAtOnce,
-} from "../limits.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { ErasingKv } from "./erasing_kv.ts";
 import type { KeptLetter } from "./letter.ts";
@@ -30,6 +25,12 @@ import { splitRecords } from "./letter_source.ts";
 import { bytesOf, RecordError } from "../../metadata/store/record.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
 import type { LetterWriter } from "./letter_writer.ts";
+
+/** Dead letters that are read from the disk at a time, and their bytes. A larger one goes alone. */
+const letterReadsAtOnce = 125;
+const letterReadBytesAtOnce = 1024 * 1024;
+/** Bytes of unwanted dead letters that a read takes along between two wanted ones. More would cost more than a further read. */
+const letterGapBytesMax = 4 * 1024;
 
 /** Undefined if the dead letter was deleted meanwhile. An error if it is damaged. */
 export type Reading = KeptLetter | undefined | StorageError;

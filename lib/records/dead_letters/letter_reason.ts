@@ -4,7 +4,9 @@
  * letters of a reason, so two groups for one cause do less harm than one group for two.
  */
 import { failedCall } from "../../base/released_texts.ts";
-import { letterReasonCharsMax } from "../limits.ts";
+
+/** The start of an error message that decides the group of its dead letter. */
+const letterReasonCharsMax = 200;
 
 const name =
   /\b(?:column|constraint|field|index|relation|service|stage|table) "[^"]*"/

@@ -11,7 +11,6 @@
  * that is used only once. So the parts of two records never mix when a dead letter is stored again.
  */
 import { kvKeyBytes, kvValueBytesMax } from "../../metadata/limits.ts";
-import { letterInlineBytesMax } from "../limits.ts";
 import type { LetterWrite } from "./erasing_kv.ts";
 import type { LetterHead } from "./letter.ts";
 import {
@@ -23,6 +22,9 @@ import {
   seal,
   unseal,
 } from "../../metadata/store/record.ts";
+
+/** A larger record is stored in separate values next to its dead letter. */
+export const letterInlineBytesMax = 40_000;
 
 /** Place of a record. */
 export interface LetterBody {

@@ -19,18 +19,23 @@ import type { Replay, ReplayOutcome } from "../flow/admission/replayer.ts";
 import { codeName } from "../flow/failure.ts";
 import type { Flow } from "../flow/front/flow.ts";
 import { sourceLineage } from "../flow/lineage.ts";
-import {
-  letterReplayBytesMax,
-  letterReplayPauseMs,
-  letterReplaysAtOnce,
-  letterReplaysMax,
-  replayedSourcesMax,
-} from "../limits.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { KeptLetter, LetterFilter } from "./letter.ts";
 import type { IndexedLetter } from "./letter_index.ts";
 import { portions } from "./letter_reader.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
+
+/** Source records that a replay from the source remembers, to send each once. It forgets the oldest. */
+const replayedSourcesMax = 50_000;
+/**
+ * Dead letters that one call replays at the same time, their bytes, and the pause if there is no room for
+ * one. With few at a time, a sink that waits for large batches would write small files.
+ */
+const letterReplaysMax = 20_000;
+const letterReplayBytesMax = 32 * 1024 * 1024;
+const letterReplayPauseMs = 20;
+/** Replays that start before other work gets its turn. */
+const letterReplaysAtOnce = 1_000;
 
 /** The store of the dead letters. */
 export type ReplayedLetters =

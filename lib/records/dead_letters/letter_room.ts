@@ -6,9 +6,11 @@
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { answers } from "../../base/released_texts.ts";
-import { pipelineLetterShare } from "../limits.ts";
 import type { LetterIndex } from "./letter_index.ts";
 import { LetterUsage } from "./letter_usage.ts";
+
+/** The part of a node's room for dead letters that a pipeline can use, after the other pipelines have taken theirs. */
+const pipelineLetterShare = 0.8;
 
 /** The limits of a store. */
 export interface LetterRoomBounds {

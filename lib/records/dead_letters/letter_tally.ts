@@ -1,11 +1,14 @@
 /** Counts dead letters, in slices. */
-import { letterWarningMsMin, letterWarningShare } from "../limits.ts";
 import type { ExpiringLetters, LetterCount, LetterStats } from "./letter.ts";
 import {
   type IndexedLetter,
   kindKey,
   type LetterKind,
 } from "./letter_index.ts";
+
+/** The last part of its retention time in which a dead letter counts as expiring, and the least such time. */
+const letterWarningShare = 0.1;
+const letterWarningMsMin = 60_000;
 
 /** A running count. */
 export class LetterTally {

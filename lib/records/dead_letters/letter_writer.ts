@@ -5,8 +5,10 @@
  * repeat the request, as it writes the same values to the same keys.
  */
 import type { KvBatch } from "../../metadata/store/kv_batch.ts";
-import { letterStampingBytesMax } from "../limits.ts";
 import { type ErasingKv, letterBatch, type LetterWrite } from "./erasing_kv.ts";
+
+/** Room that a commit of dead letters leaves for the identity and the note of the store. */
+const letterStampingBytesMax = 1_024;
 
 interface Job {
   readonly writes: Iterator<LetterWrite, void, void>;

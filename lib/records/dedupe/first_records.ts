@@ -1,7 +1,9 @@
 // Pure: no I/O, no clock, no randomness.
 /** The records in flight that have passed a dedupe stage, by digest. Each record is a link of its bucket's chain. */
-import { dedupeFlightBuckets } from "../limits.ts";
 import { type Digest, isSameDigest } from "./digest.ts";
+
+/** Buckets for the keys of records in flight, a power of two. With more records, a search takes longer. */
+const dedupeFlightBuckets = 65_536;
 
 interface Link<T> {
   readonly digest: Digest;

@@ -13,9 +13,12 @@ import {
   privateFolderMode,
 } from "../../metadata/store/private_files.ts";
 import type { KeyMemory } from "../flow/ports.ts";
-import { dedupeChunkKeys, dedupeFileRetryMs } from "../limits.ts";
+import { dedupeChunkKeys } from "../limits.ts";
 import { mergedKeys } from "./key_merge.ts";
 import { entryBytes, type KeyLimits, KeyTable } from "./key_table.ts";
+
+/** Pause after a file of keys has failed. The stage then writes the whole file. */
+export const dedupeFileRetryMs = 60_000;
 
 export class KeyFile implements KeyMemory {
   /** A merge replaces it. */

@@ -1,9 +1,13 @@
 /** Counters of the flow since the process started. The metrics show them. */
 import { Histogram } from "../../monitor/histogram.ts";
 import type { StageRate } from "../rate/stage_rate.ts";
-import { recentCallShare, removedStagesKeptMax } from "../limits.ts";
 import { UntakenPushes } from "./untaken_pushes.ts";
 import type { RecentErrors } from "./recent_errors.ts";
+
+/** What is left of the longest recent call after each further call. */
+const recentCallShare = 0.95;
+/** Removed stages of a pipeline whose statistics a node remembers. An older one would return with zeros. */
+export const removedStagesKeptMax = 100;
 
 /** The counters of one router or sidecar. */
 export class FlowCounters {

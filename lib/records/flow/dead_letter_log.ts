@@ -4,8 +4,13 @@
  */
 import type { Clock } from "../../base/clock.ts";
 import type { FailedRecord } from "./ports.ts";
-import { deadLetterCausesMax, deadLetterLogMs } from "../limits.ts";
 import type { Log } from "../../base/log.ts";
+
+/**
+ * Time between log lines for dead letters with the same cause, and the number of remembered causes.
+ */
+export const deadLetterLogMs = 60_000;
+const deadLetterCausesMax = 1_000;
 
 interface Cause {
   readonly loggedMs: number;

@@ -1,6 +1,8 @@
 /** Keeps a note of the stages that have unwatched writes open. A stage stays in it between calls, so a call costs no I/O. */
 import type { Scheduler } from "../../base/scheduler.ts";
-import { openWritesMs } from "../limits.ts";
+
+/** A stage leaves the note of open writes after one to two such times without a call. */
+export const openWritesMs = 500;
 
 export class OpenWrites {
   readonly #note: (stages: readonly string[]) => void;

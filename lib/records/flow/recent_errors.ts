@@ -1,7 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /** The last different errors of a stage. An error that repeats takes one place, so retries push no other error out. */
 import type { RecentError } from "../../../proto/messages/tail.ts";
-import { recentErrorCharsMax, recentErrorsMax } from "../limits.ts";
+import { recentErrorsMax } from "../limits.ts";
+
+/** Characters of an error that a stage remembers. The rest is cut. */
+export const recentErrorCharsMax = 2_000;
 
 export class RecentErrors {
   /** By reason, in the order of their last occurrence. */

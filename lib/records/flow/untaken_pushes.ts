@@ -1,6 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /** Counts the pushed records that were rejected because no enabled pipeline takes their source. */
-import { untakenSourcesMax } from "../limits.ts";
+
+/** A node counts the rejected records of this many sources without a pipeline. The source with the oldest push goes first. */
+export const untakenSourcesMax = 1_000;
 
 export class UntakenPushes {
   /** By source id, the latest last. */

@@ -1,11 +1,14 @@
 /** Reuses views, as their columns would be the largest allocation for a batch. Very large views are dropped. */
-import { viewRecordsKept, viewsKeptMax } from "../limits.ts";
+import { viewRecordsKept } from "../limits.ts";
 import { LookupResultView } from "../../data/lookup_result_view.ts";
 import { RelayAckView } from "../../../proto/relay_ack_view.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { TransformResultView } from "../../../proto/transform_result_view.ts";
 import { WriteResultView } from "../../../proto/write_result_view.ts";
 import { BlockView } from "./block_view.ts";
+
+/** Views of each kind that are kept for reuse. */
+const viewsKeptMax = 64;
 
 const empty: Uint8Array = new Uint8Array(0);
 

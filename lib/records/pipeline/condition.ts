@@ -3,11 +3,7 @@
  * it needs: `and` and `or` stop at the first condition that decides. Conditions that always or
  * never hold are recognized, so that whole batches can pass without being read.
  */
-import {
-  conditionDepthMax,
-  patternCharsMax,
-  pipelineConditionsMax,
-} from "../limits.ts";
+import { patternCharsMax } from "../limits.ts";
 import type {
   Condition as ConditionMessage,
   MetadataMatch,
@@ -18,6 +14,11 @@ import type { Faults } from "./faults.ts";
 import type { RecordReader } from "./record_reader.ts";
 import { compileRegex } from "./regex.ts";
 import { cachedTextTest, textPattern, type TextTest } from "./text_pattern.ts";
+
+/** Conditions of a pipeline, nested ones included. More are refused. */
+export const pipelineConditionsMax = 10_000;
+/** Depth of nested conditions. Deeper ones are refused. */
+export const conditionDepthMax = 32;
 
 /** A compiled condition. */
 export interface Condition {

@@ -1,15 +1,14 @@
 /** The settings of a stage that drops duplicates. */
 import type { Stage } from "../../../proto/messages/router.ts";
 import { fieldNamed, plainFieldNames } from "../../data/field.ts";
-import {
-  dedupeFieldsMax,
-  dedupeKeys,
-  dedupeKeysMax,
-  dedupeWithinMsMax,
-} from "../limits.ts";
+import { dedupeKeys, dedupeKeysMax } from "../limits.ts";
 import type { Faults } from "./faults.ts";
 import { SettingReader } from "./setting_reader.ts";
 import type { DedupeSettings } from "./types.ts";
+
+/** Fields of a key, and the time for which it is remembered. A pipeline with more is refused. */
+const dedupeFieldsMax = 32;
+const dedupeWithinMsMax = 3_660 * 24 * 3_600_000;
 
 /** Undefined unless the stage at `stagePath` has `dedupe`. */
 export function dedupeSettings(

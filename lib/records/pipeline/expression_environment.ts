@@ -10,7 +10,6 @@
 import { Environment, type UnsignedInt } from "@marcbachmann/cel-js/evaluator";
 import {
   expressionDepthMax,
-  expressionElementsMax,
   expressionNodesMax,
   patternCharsMax,
 } from "../limits.ts";
@@ -25,6 +24,9 @@ import {
 import { textFunctionNames, textFunctions } from "./expression_texts.ts";
 import { registerTimes, timeFunctionNames } from "./expression_times.ts";
 import { cachedRegex } from "./regex.ts";
+
+/** Elements of a list or map in an expression. More are refused. */
+const expressionElementsMax = 500;
 
 /** The functions and methods that an expression can call. */
 export const functionNames: ReadonlySet<string> = new Set([

@@ -9,7 +9,6 @@
  */
 import type { Environment } from "@marcbachmann/cel-js/evaluator";
 import { messageOf } from "../../base/errors.ts";
-import { cachedZonesMax } from "../limits.ts";
 import { replacedPrefix } from "./expression_library.ts";
 import {
   Duration,
@@ -20,6 +19,9 @@ import {
   textTime,
   Timestamp,
 } from "./time_values.ts";
+
+/** Cached formatters of time zones, with room for all zones of the world. When there are more, all are removed. */
+export const cachedZonesMax = 640;
 
 /** The names of the types in CEL. */
 export const timestampType = "Timestamp";

@@ -11,10 +11,6 @@ import {
 } from "../../base/schedule_forms.ts";
 import { msOf } from "../../base/wire_time.ts";
 import {
-  functionConcurrencyMax,
-  functionEveryMsMax,
-  functionEveryMsMin,
-  functionHostsMax,
   functionMemoryMib,
   functionMemoryMibMax,
   functionMemoryMibMin,
@@ -32,6 +28,13 @@ import type {
   NetworkSettings,
   PollOptions,
 } from "./types.ts";
+
+/** The largest settings of a function with hosts. A pipeline with more is refused. */
+const functionHostsMax = 100;
+const functionConcurrencyMax = 1_000;
+/** The interval of a function that is a source. A pipeline with another one is refused. */
+const functionEveryMsMin = 10;
+const functionEveryMsMax = 7 * 24 * 3_600_000;
 
 /** The name of the connector that runs a polling function. */
 export const pollingName = "function";

@@ -14,8 +14,14 @@ import {
   type JsonSource,
   scanJson,
 } from "../../data/json_scan.ts";
-import { lazyHoldersMax, lazyReadsMax, spareMembersMax } from "../limits.ts";
 import { comparable, type JsonValue, jsonValue } from "./json_value.ts";
+
+/** Objects and lists of one payload in which expressions search for members. Further ones are parsed whole. */
+export const lazyHoldersMax = 16;
+/** Different members that are searched in one of them. At the next, it is parsed whole. */
+export const lazyReadsMax = 16;
+/** A table with the positions of more members is freed after its batch. */
+const spareMembersMax = 1_024;
 
 export type LazyValue = JsonValue | LazyHolder;
 

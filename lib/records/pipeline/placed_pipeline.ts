@@ -2,9 +2,11 @@
  * A pipeline with stages that run in other processes. These stages become relay stages, which
  * forward their records and have no output here. The other stages keep their indexes and settings.
  */
-import { relayBatchRecords } from "../limits.ts";
 import { withStages } from "./pipeline.ts";
 import type { CompiledPipeline, CompiledStage, RelayStage } from "./types.ts";
+
+/** Records in one call that relays them to a router, unless the stage sets more. */
+export const relayBatchRecords = 5_000;
 
 /** Replaces the stages for which `isElsewhere` is true by relay stages. */
 export function placedPipeline(

@@ -7,7 +7,10 @@
 // look-around.
 import { RE2JS } from "re2js";
 import { messageOf } from "../../base/errors.ts";
-import { cachedRegexesMax, patternCharsMax } from "../limits.ts";
+import { patternCharsMax } from "../limits.ts";
+
+/** Cached regular expressions from records' data. When there are more, all are removed. */
+export const cachedRegexesMax = 256;
 
 /** A compiled expression. */
 export interface Regex {

@@ -9,8 +9,6 @@ import {
   batchRecords,
   batchRecordsMax,
   batchRecordsWaiting,
-  lookupCacheEntriesMax,
-  lookupKeyFieldsMax,
   retryAttemptsMax,
   retryMultiplierMax,
   stageQueueRecords,
@@ -39,6 +37,10 @@ import type {
   ServiceSelection,
   StageSettings,
 } from "./types.ts";
+
+/** Key fields of a lookup stage, and cached answers. More are refused. */
+const lookupKeyFieldsMax = 32;
+const lookupCacheEntriesMax = 1_000_000;
 
 const missPolicies = ["pass_through", "drop", "error"] as const;
 

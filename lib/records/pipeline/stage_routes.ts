@@ -3,7 +3,6 @@
  * never hold are simplified away, so that no record is tested for them. Errors in names, targets
  * and conditions are reported.
  */
-import { hintCharsMax, hintsMax, stageRulesMax } from "../limits.ts";
 import { nearest } from "../../base/nearest.ts";
 import type {
   Edge,
@@ -13,6 +12,12 @@ import type {
 import { always, type ConditionCompiler, never } from "./condition.ts";
 import type { Faults } from "./faults.ts";
 import type { CompiledEdge, CompiledRule, StageRoutes } from "./types.ts";
+
+/** Routing rules of a stage, and targets of a rule. More are refused. */
+export const stageRulesMax = 1_000;
+/** Unknown names in a pipeline that get a suggestion, and their longest length. */
+const hintsMax = 20;
+const hintCharsMax = 64;
 
 /** Compiles the routes of one pipeline. */
 export class RouteCompiler {

@@ -4,7 +4,10 @@
  * to the length of the text times that of the pattern.
  */
 
-import { rememberedTextCharsMax, rememberedTextsMax } from "../limits.ts";
+/** Cached answers of a regular expression. When there are more, all are removed. */
+export const rememberedTextsMax = 256;
+/** Answers for longer texts are not cached. */
+export const rememberedTextCharsMax = 128;
 
 /** True if a text matches. */
 export type TextTest = (text: string) => boolean;

@@ -3,7 +3,9 @@
  * What the cluster keeps about one assignment of a source: the lease that holds it, and the doubts about its writes. It is
  * stored as JSON, and later versions must read this form.
  */
-import { doubtsMax } from "../limits.ts";
+
+/** Lost holders of a partition, and groups of calls without an answer, that the cluster remembers. Older ones are merged. */
+export const doubtsMax = 4;
 
 /** A stored cursor of a source. After an operator's reset, the partition has another epoch. */
 export interface Position {

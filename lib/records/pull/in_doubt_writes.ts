@@ -5,7 +5,6 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import { Fence, type FenceOwner } from "../flow/acks/fence.ts";
 import { Watch, type WatchRoom, type Writer } from "../flow/acks/watch.ts";
 import type { Repairer } from "../flow/admission/repairer.ts";
-import { storedSuspectsBytesMax, suspectRecordsMax } from "../limits.ts";
 import {
   type AssignmentRecord,
   doubtIn,
@@ -16,6 +15,11 @@ import {
   withoutLease,
 } from "./assignment_record.ts";
 import type { Assignment } from "./stored_assignment.ts";
+
+/** The first records of a new owner whose keys can have been in flight at the old one. Later keys are not watched. */
+const suspectRecordsMax = 250_000;
+/** The keys in doubt that a router stores for the next owner of a partition, as JSON. With more, that one reads again. */
+const storedSuspectsBytesMax = 32 * 1024;
 
 export interface InDoubtWritesParts {
   readonly replicated: ReplicatedState;

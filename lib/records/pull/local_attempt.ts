@@ -18,12 +18,8 @@ import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
 import {
   batchRecordsWaiting,
-  blockBytesShare,
-  blockScaleMax,
-  localBytesShare,
   pullBatchBytes,
   readAheadBytesMax,
-  windowBlocksMin,
 } from "../limits.ts";
 import type {
   LocalRead,
@@ -33,6 +29,14 @@ import type {
 } from "./local_source.ts";
 import { freshPosition, type PullSignals } from "./pull_attempt.ts";
 import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
+
+/** A message with a block is up to this many times as large as one with records, if the window has room for `windowBlocksMin`. */
+const blockScaleMax = 2;
+const windowBlocksMin = 10;
+/** The share of a source's bytes in flight that a connector uses. A connector has no network delay, so it needs less in flight. */
+const localBytesShare = 0.25;
+/** A connector uses this share while it sends blocks, so it can read ahead while a sink writes a Parquet file. */
+const blockBytesShare = 0.32;
 
 export interface LocalPull {
   readonly source: LocalSource;

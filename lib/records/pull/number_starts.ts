@@ -4,11 +4,15 @@
  * directory contains the time up to which numbers may have been used, and new numbers start after it.
  */
 import { messageOf } from "../../base/errors.ts";
-import { pulledNumbersMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { usable } from "../../metadata/store/kv_file.ts";
 import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
+
+/**
+ * How far ahead sequence numbers of pulled stages are reserved on disk: 2^20 numbers for each ms.
+ */
+export const pulledNumbersMs = 1_000;
 
 export class NumberStarts {
   readonly #path: string | undefined;

@@ -10,7 +10,6 @@ import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { Fence } from "../flow/acks/fence.ts";
 import type { Flow } from "../flow/front/flow.ts";
-import { ownershipLookMs, ownershipWriteMs } from "../limits.ts";
 import { InDoubtWrites, type InDoubtWritesParts } from "./in_doubt_writes.ts";
 import { Repairs, type RepairsParts } from "./repairs.ts";
 import { type AssignmentRecord, claimed } from "./assignment_record.ts";
@@ -27,6 +26,11 @@ import {
   type Phase,
   workOf,
 } from "./ownership_step.ts";
+
+/** Time between two checks of an ownership that waits for the earlier holder, or for its own calls. */
+const ownershipLookMs = 50;
+/** Time for the cluster to store the holder of a partition. Then the router tries again. */
+const ownershipWriteMs = 3_000;
 
 export interface OwnershipParts extends InDoubtWritesParts, RepairsParts {
   readonly replicated: ReplicatedState;

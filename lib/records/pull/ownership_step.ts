@@ -1,6 +1,11 @@
 // Pure: no I/O, no clock, no randomness.
 /** The states of an ownership, and what it does next. */
-import { handoverMs, keepAssignmentMs, pullBeginMs } from "../limits.ts";
+import { pullBeginMs } from "../limits.ts";
+
+/** Time for records in flight to settle when their partition goes to another router. Then they are withdrawn. */
+const handoverMs = 2_000;
+/** Time that a router keeps a partition of another owner, to repair from memory. Then the owner reads again. */
+export const keepAssignmentMs = 90_000;
 
 export type Phase =
   /** The assignment is not claimed yet, and no pull reads. */

@@ -9,16 +9,18 @@
 import { onBeat } from "../../base/scheduler.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import { nodeLeaveMs } from "../../metadata/limits.ts";
-import {
-  leftAssignmentsLookMs,
-  ownershipsLookMs,
-  watchedBytesMax,
-} from "../limits.ts";
 import { LeftAssignments } from "./left_assignments.ts";
 import { type Assignment, assignmentKey } from "./stored_assignment.ts";
 import { Ownership, type OwnershipParts } from "./ownership.ts";
 import type { Phase } from "./ownership_step.ts";
 import { OwnerChanges } from "./owner_changes.ts";
+
+/** Time between two checks of all ownerships for repairs that are due. */
+export const ownershipsLookMs = 200;
+/** Time between two searches for assignments that name this router although it no longer uses them. */
+const leftAssignmentsLookMs = 3_000;
+/** Keys and records that a router keeps for repairs. With more, it reads the records from the source again. */
+const watchedBytesMax = 64 * 1024 * 1024;
 
 const takesPulls: ReadonlySet<Phase> = new Set([
   "waiting",

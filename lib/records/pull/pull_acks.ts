@@ -15,10 +15,12 @@ import {
   type KnownOutcomes,
   writeRecordAcks,
 } from "../flow/acks/record_acks.ts";
-import { pullAckBytes } from "../limits.ts";
 import { systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
+
+/** Bytes of acks in one call to a pulled source. More follow in the next call. */
+const pullAckBytes = 512 * 1024;
 
 /** Tag of the field AckRequest.record_acks. */
 const acksTag = 0x1a;

@@ -22,13 +22,12 @@ import {
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
 import { waitsAtRecord } from "../large_record.ts";
-import {
-  pullBatchRecords,
-  pullLastedMs,
-  pullWatermarkTimeoutMs,
-} from "../limits.ts";
+import { pullBatchRecords, pullWatermarkTimeoutMs } from "../limits.ts";
 import { PullAcks } from "./pull_acks.ts";
 import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
+
+/** An earlier failure of a pull is past once its new stream has been open for this long. It outlasts a dial. */
+const pullLastedMs = 15_000;
 
 const { methods } = sourceService;
 const pullRecords = rawMethod(methods.pullRecords);

@@ -17,8 +17,10 @@ import { relayedKey } from "../../base/metadata_keys.ts";
 import { requiredString } from "../../base/options.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
-import { watermarksAtOnceMax } from "../limits.ts";
 import { asMalformed } from "../../net/rpc/malformed.ts";
+
+/** Watermarks in one answer. More are refused, as clients accept no larger message. */
+const watermarksAtOnceMax = 50_000;
 
 /** A received acknowledgement. */
 export interface ReceivedAcks {

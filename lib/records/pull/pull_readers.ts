@@ -4,7 +4,11 @@
  * drop lower ones as duplicates. So it must not get another consumer's record under a lower number. A consumer that
  * reconnects under the same name gets its records under the same numbers.
  */
-import { pullReadersMax } from "../limits.ts";
+
+/**
+ * Consumers that a pulled stage remembers. Above this, the one with the oldest contact is removed.
+ */
+export const pullReadersMax = 10_000;
 
 interface Reader {
   /** Numbers of the consumer's closed streams. */

@@ -19,11 +19,7 @@ import { quickPings } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
 import type { Dial } from "../../net/rpc/dial.ts";
-import {
-  recordsInFlightMax,
-  relayLookMs,
-  serviceConnectTimeoutMs,
-} from "../limits.ts";
+import { recordsInFlightMax, serviceConnectTimeoutMs } from "../limits.ts";
 import { MergedBatches } from "./merged_batches.ts";
 import { MergedWaits } from "./merged_waits.ts";
 import {
@@ -32,6 +28,9 @@ import {
   type ReceivedAcks,
 } from "./pull_handler.ts";
 import type { PulledStages } from "./pulled_stages.ts";
+
+/** Time between searches for other nodes with records for a consumer. */
+const relayLookMs = 1_000;
 
 const pullRecords = rawMethod(pullService.methods.pullRecords);
 const acknowledge = rawMethod(pullService.methods.acknowledge);

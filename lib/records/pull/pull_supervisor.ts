@@ -20,7 +20,7 @@ import type { Metric } from "../../monitor/sample.ts";
 import type { Failure } from "../flow/failure.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
 import type { PartitionCommit } from "../flow/ports.ts";
-import { pullBeginMs, pullLeaveMs, pullLookMs } from "../limits.ts";
+import { pullBeginMs, pullLeaveMs } from "../limits.ts";
 import { localPull, reread } from "./local_pulls.ts";
 import type { LocalSource } from "./local_source.ts";
 import { closeLatePull } from "./pull_deadline.ts";
@@ -39,6 +39,9 @@ import type { OwnershipParts } from "./ownership.ts";
 import { Ownerships } from "./ownerships.ts";
 import { LocalChanges } from "./local_changes.ts";
 import { OwnerChanges } from "./owner_changes.ts";
+
+/** Time to collect changes before a node checks again what to pull. */
+export const pullLookMs = 20;
 
 export type LateWrites = Pick<
   OwnershipParts,

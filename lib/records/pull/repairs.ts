@@ -11,7 +11,6 @@ import type { Repair } from "../flow/acks/inbound_batch.ts";
 import type { Watch, Writer } from "../flow/acks/watch.ts";
 import type { Repairer } from "../flow/admission/repairer.ts";
 import { isRepaired } from "../flow/pipelines/repair_routes.ts";
-import { rereadPauseMs } from "../limits.ts";
 import { DoubtTimes } from "./doubt_times.ts";
 import {
   type InDoubtWrites,
@@ -28,6 +27,9 @@ import {
   withReread,
 } from "./assignment_record.ts";
 import type { Assignment } from "./stored_assignment.ts";
+
+/** Pause after a repair that has failed. */
+const rereadPauseMs = 5_000;
 
 /** A read from an earlier cursor up to the stored one, which stays as it is. */
 export interface Reread {

@@ -19,7 +19,6 @@ import type { CallLimits, SinkPort } from "../flow/ports.ts";
 import {
   pullBatchBytes,
   pullBatchRecords,
-  pullGivenBackMs,
   recordsInFlightMax,
 } from "../limits.ts";
 import { OutletWait } from "./outlet_wait.ts";
@@ -31,6 +30,9 @@ import {
   type SentRecord,
   WithdrawnRecords,
 } from "./withdrawn_records.ts";
+
+/** Delay before records that a consumer rejected are sent again. */
+const pullGivenBackMs = 1_000;
 
 const answers = sinkService.methods.writeBatch.response;
 /** The whole batch is written, so no result per record is needed. */

@@ -4,7 +4,11 @@
  * pipeline was updated. The new version soon sends them again. A consumer that still has such a record must not get
  * it twice, and its ack must count. Records are recognized by their idempotency key.
  */
-import { withdrawnRecordsMax } from "../limits.ts";
+
+/**
+ * Records of a pulled stage that are recognised after a pipeline update. Older ones are sent again.
+ */
+export const withdrawnRecordsMax = 100_000;
 
 /** A record that was sent to a consumer. */
 export interface SentRecord {

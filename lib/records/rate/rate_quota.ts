@@ -11,8 +11,6 @@ import {
   rateLateMax,
   rateLateMs,
   rateLookMsMax,
-  rateSilenceMs,
-  rateUseMs,
 } from "../limits.ts";
 import type {
   LateReservation,
@@ -20,6 +18,11 @@ import type {
   Reservation,
 } from "./rate_ledger.ts";
 import { RateWindow } from "./rate_window.ts";
+
+/** The rest of a reservation ends this long after its first call. */
+const rateUseMs = 50;
+/** After this time without the leader, a process uses an even share of a rate. An election is shorter. */
+const rateSilenceMs = 5_000;
 
 export interface RatesPort {
   /** How many routers and sidecars can run the pipeline, with this process. */

@@ -9,7 +9,10 @@
  *   a service whose calls take 500 ms saves that time, and gets 50 records in a call
  *   after a call with 100 records, the window is full for a second
  */
-import { rateMargin, rateStepMs } from "../limits.ts";
+import { rateMargin } from "../limits.ts";
+
+/** A stage that waits for its rate sends the records of this time together. */
+const rateStepMs = 100;
 
 /** A shorter wait comes from the rounding of fractions. */
 const roundingMs = 0.001;

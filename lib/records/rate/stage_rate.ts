@@ -1,12 +1,12 @@
 /** The `rate` of a stage in one process. All lanes and all versions of the stage share it. */
-import {
-  rateAnswerLookMs,
-  rateCallsKept,
-  rateFirstLateMs,
-  rateLookMsMax,
-} from "../limits.ts";
+import { rateAnswerLookMs, rateLookMsMax } from "../limits.ts";
 import type { RateQuota } from "./rate_quota.ts";
 import { RateWindow, type Spent } from "./rate_window.ts";
+
+/** The first calls of a stage count as this late until they end, because they may wait for a connection. */
+const rateFirstLateMs = 2_000;
+/** A call counts as late if it is slower than this many calls before it. */
+const rateCallsKept = 8;
 
 export class StageRate {
   readonly #window: RateWindow;

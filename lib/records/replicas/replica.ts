@@ -15,12 +15,7 @@ import {
 import type { Instance } from "../../metadata/registry/balancer.ts";
 import { type CallBytes, portOf } from "../flow/calls/stage_ports.ts";
 import type { CallLimits, ServiceInstance, StagePorts } from "../flow/ports.ts";
-import {
-  capacityMs,
-  singleLookupsMax,
-  statementMs,
-  statementTimeoutMs,
-} from "./limits.ts";
+import { singleLookupsMax } from "./limits.ts";
 import { lookUpEach } from "./single_lookups.ts";
 import {
   allowsType,
@@ -29,6 +24,12 @@ import {
   type Role,
   type Statement,
 } from "./statement.ts";
+
+/** Age at which the limits of a service that gets calls are read again. The capacity of a sink changes faster. */
+const statementMs = 30_000;
+const capacityMs = 1_000;
+/** Time for a service to state its limits. After that, its last ones stay in use. */
+const statementTimeoutMs = 2_000;
 
 export interface ReplicaConnection {
   readonly call: CallBytes;

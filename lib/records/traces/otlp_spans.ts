@@ -2,7 +2,9 @@
 import { Buffer } from "node:buffer";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import type { Span } from "../flow/tracing/tracer.ts";
-import { spanTextCharsMax } from "../limits.ts";
+
+/** Characters of a text in a span. A longer text is cut, and a longer `tracestate` is left out. */
+const spanTextCharsMax = 512;
 
 type Attributes = Readonly<Span["attributes"]>;
 

@@ -21,20 +21,24 @@ import { type Metric, single } from "../../monitor/sample.ts";
 import type { Sampling } from "../flow/tracing/sampler.ts";
 import type { Span, SpanPort } from "../flow/tracing/tracer.ts";
 import {
-  exportedSpansMax,
-  spanBytesWaitingMax,
-  spanCloseMs,
-  spanExportAttemptsMax,
-  spanExportMs,
-  spanExportTimeoutMs,
-} from "../limits.ts";
-import {
   type ExportSettings,
   exportSettingsOf,
   hostOf,
 } from "./export_settings.ts";
 import { endpointOf, type OtlpEndpoint } from "./otlp_endpoint.ts";
 import { encodeExport, encodeSpan } from "./otlp_spans.ts";
+
+/** Bytes of spans that wait for their export. Further spans are dropped and counted. */
+const spanBytesWaitingMax = 8 * 1024 * 1024;
+/** Spans in one export. The rest follows in the next one. */
+const exportedSpansMax = 512;
+/** Time for which spans are collected before an export, and the pause after a failed one. */
+export const spanExportMs = 1_000;
+/** Timeout of an export, and its attempts. Then its spans are dropped and counted. */
+const spanExportTimeoutMs = 10_000;
+export const spanExportAttemptsMax = 5;
+/** Time for the last exports when a process stops. Then the rest is dropped. */
+export const spanCloseMs = 2_000;
 
 /**
  * The exporter that the environment asks for, if any. Wrong settings are a warning and not an error: platforms set

@@ -16,10 +16,15 @@ import {
   type Selection,
   selectLetters,
 } from "./letter_selection.ts";
-import { lettersPerPage, rowsMax, shownBytesMax } from "./limits.ts";
+import { rowsMax } from "./limits.ts";
 import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { DiscardTally, Letter, LetterPage } from "./types.ts";
+
+/** Dead letters on one page. */
+const lettersPerPage = 20;
+/** Bytes of a payload, key or other field that are shown. The rest is cut, except in the details of a dead letter. */
+const shownBytesMax = 4_096;
 
 /** The groups of the dead letters that the query selects, and the newest of these before the id `before`. */
 export async function listLetters(

@@ -11,10 +11,12 @@ import { forceField } from "../../plan/replay_harms.ts";
 import { plainSearch } from "../letters/cluster_letter_handler.ts";
 import { ofPipeline } from "./cluster_letters.ts";
 import { filterOf, filtersOf, onRouters } from "./letter_selection.ts";
-import { replayAnswerMs } from "./limits.ts";
 import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { ReplayList, ReplayView, StartedReplay } from "./types.ts";
+
+/** Time for which the request for a replay waits for its end. The replay goes on after that. */
+const replayAnswerMs = 5_000;
 
 /**
  * Replays the dead letters that the query selects. The answer waits a moment, so that a short replay has its end in

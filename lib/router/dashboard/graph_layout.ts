@@ -3,8 +3,12 @@
  * lack the permission to read and serve the files of the library.
  */
 import { nextTurn } from "../../base/pause.ts";
-import { drawnEdgesMax, graphPixelsMax } from "./limits.ts";
 import type { EdgeRow, Layout, Position } from "./types.ts";
+
+/** A pipeline with more edges is shown as a table only, as its layout would hold the event loop. */
+export const drawnEdgesMax = 64;
+/** A wider graph is drawn downwards, if that makes it narrower. Six stages in a row fit. */
+const graphPixelsMax = 1_750;
 
 const box = { width: 204, height: 112 };
 const label = { width: 52, height: 20, labelpos: "c" };

@@ -2,7 +2,9 @@
 import type { ProblemReport } from "../../../proto/messages/router.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Reach } from "../../net/access/reach.ts";
-import { problemsAgeMsMax } from "./limits.ts";
+
+/** With an older list of problems, a frame waits for a new one. */
+export const problemsAgeMsMax = 5_000;
 
 export class LatestProblems {
   readonly #ask: () => Promise<ProblemReport>;

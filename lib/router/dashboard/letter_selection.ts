@@ -14,10 +14,12 @@ import {
   withheldSentence,
 } from "../../net/access/shown_sentences.ts";
 import { plainSearch } from "../letters/cluster_letter_handler.ts";
-import { lettersTimeoutMs } from "./limits.ts";
 import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { ReasonGroup } from "./types.ts";
+
+/** Time for a router to find, list or discard dead letters. It then starts with no further ones. */
+const lettersTimeoutMs = 20_000;
 
 export interface Selection {
   /** By node id, oldest first. */

@@ -5,7 +5,9 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import type { Reach } from "../../net/access/reach.ts";
-import { streamsMax } from "./limits.ts";
+
+/** Open live streams. Further ones are refused. */
+export const streamsMax = 100;
 
 interface Watcher {
   /** The query string that selects its view. */

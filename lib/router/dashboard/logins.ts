@@ -8,8 +8,14 @@ import type { Access } from "../../net/access/access.ts";
 import { readerRoles } from "../../net/access/roles.ts";
 import type { Caller } from "../../net/access/tokens_file.ts";
 import { isLoopback } from "../../base/address_forms.ts";
-import { linkMs, loginMs, loginsMax } from "./limits.ts";
 import type { Session } from "./types.ts";
+
+/** Logins. The oldest is ended first. */
+export const loginsMax = 1_000;
+/** Time after which a login ends. */
+export const loginMs = 7 * 24 * 3_600_000;
+/** Time in which a link of `conveyor dashboard` must be opened. */
+export const linkMs = 5 * 60_000;
 
 export interface LoginsParts {
   readonly access: Pick<

@@ -4,10 +4,12 @@ import { recordTailService } from "../../../proto/services.ts";
 import { messageOf } from "../../base/errors.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { shownBytes } from "./cluster_letters.ts";
-import { passingPerSecond } from "./limits.ts";
 import type { OwnRouter } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { PassingRecords } from "./types.ts";
+
+/** Passing records that each router sends to a browser in a second. It skips the others. */
+const passingPerSecond = 5;
 
 const { response } = recordTailService.methods.tail;
 

@@ -19,7 +19,7 @@ import { type OpenGaps, openGaps } from "../../hosting/stages/open_gaps.ts";
 import { sentenceFor, shownProcess } from "../../net/access/shown_sentences.ts";
 import { worstOf } from "./banner.ts";
 import { causesOf } from "./blame.ts";
-import { overviewGraphsMax, rowsMax } from "./limits.ts";
+import { rowsMax } from "./limits.ts";
 import { activityOf } from "./pipeline_activity.ts";
 import { shapeOf } from "./pipeline_shape.ts";
 import type { Query } from "./query.ts";
@@ -36,6 +36,9 @@ import type {
   Totals,
 } from "./types.ts";
 import { shownIds, storedIds } from "../../plan/shown_ids.ts";
+
+/** Pipelines that the overview draws. Further ones are rows of a table. */
+const overviewGraphsMax = 4;
 
 const idlePipeline = new PipelineTraffic(false);
 const idleStage = new StageTraffic(false);

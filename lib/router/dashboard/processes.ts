@@ -38,7 +38,11 @@ import type { AdminHandler } from "../handlers/admin_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import type { TailHandler } from "../handlers/tail_handler.ts";
 import type { ClusterLetterHandler } from "../letters/cluster_letter_handler.ts";
-import { heartbeatsAskedMax, surveyTimeoutMs } from "./limits.ts";
+
+/** Time for a router or sidecar to answer. Then the figures leave it out, and the page says so. */
+const surveyTimeoutMs = 1_500;
+/** With more services, a router does not ask the leader for their heartbeats. */
+const heartbeatsAskedMax = 500;
 
 const { getActivity } = dataPlaneService.methods;
 const { getStageErrors } = recordTailService.methods;

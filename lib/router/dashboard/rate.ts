@@ -7,13 +7,14 @@
  *   20000 0              10000, 0. A burst is over when it is over.
  *   1 0 0 1 0 1 0 0 1    0.5, 0, 0, 0.5, 0, and then about 0.2 until the records stay away.
  */
-import {
-  rhythmArrivalsMax,
-  rhythmArrivalsMin,
-  rhythmGapMsMax,
-  rhythmSizeFactor,
-  steadyRecords,
-} from "./limits.ts";
+
+/** If successive surveys count so many records, a rate is that of the latest one. */
+const steadyRecords = 20;
+/** Otherwise it is the average of so many surveys with records, if their counts and their times are this close. */
+const rhythmArrivalsMin = 3;
+const rhythmArrivalsMax = 8;
+const rhythmSizeFactor = 4;
+const rhythmGapMsMax = 70_000;
 
 /** A survey that has counted records. */
 interface Arrival {

@@ -1,9 +1,11 @@
 // Pure: no I/O, no clock, no randomness.
 /** The figures of one stage, one pipeline or the cluster: now, and over the last hour. */
 import { quantileMs } from "../../monitor/histogram.ts";
-import { historyMs } from "./limits.ts";
 import { Rate } from "./rate.ts";
 import type { Amount, Figures, Point, Trend } from "./types.ts";
+
+/** Age at which a point is removed from its plot. */
+const historyMs = 3_600_000;
 
 export class Series {
   /** False if the series keeps no points. */

@@ -12,11 +12,16 @@ import {
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
-import { pointMs, surveyAgeMsMax, surveyMs, surveyMsMax } from "./limits.ts";
+import { pointMs, surveyMs } from "./limits.ts";
 import type { Process } from "./processes.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup, Trend } from "./types.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
+
+/** Time between surveys of the largest clusters. */
+const surveyMsMax = 30_000;
+/** With older figures, a frame waits for a new survey. A large cluster has none while no browser watches. */
+const surveyAgeMsMax = 2 * pointMs;
 
 /** Each process, pipeline and stage adds this to the pause after a survey: about 200 times its CPU time. */
 const pauseMsPer = { place: 100, pipeline: 0.5, reportedStage: 5 };

@@ -16,11 +16,14 @@ import { reasonText } from "../../records/flow/limit/limit_reason.ts";
 import { RecentErrors } from "../../records/flow/recent_errors.ts";
 import type { Related } from "../../../proto/messages/common.ts";
 import { mergedRelated } from "../../base/related.ts";
-import { historiesMax, pointMs, reasonsMax } from "./limits.ts";
+import { pointMs, reasonsMax } from "./limits.ts";
 import { fillIn } from "../../hosting/stages/buffer_fills.ts";
 import { Rate } from "./rate.ts";
 import { Series } from "./series.ts";
 import type { Fill } from "./types.ts";
+
+/** Pipelines and stages with plots, each 40 kB at most. Further ones have their present figures only. */
+export const historiesMax = 500;
 
 /** The counters of one process, by pipeline id. */
 export type Report = Readonly<Record<string, StageActivities>>;

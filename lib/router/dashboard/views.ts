@@ -25,7 +25,7 @@ import { shownIds } from "../../plan/shown_ids.ts";
 import { bannerOf } from "./banner.ts";
 import { FailingServices } from "./failing_services.ts";
 import type { ProblemLists } from "./latest_problems.ts";
-import { longWaitMs, reasonsMax, rowsMax, surveyMs } from "./limits.ts";
+import { reasonsMax, rowsMax, surveyMs } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Processes, routerName } from "./processes.ts";
 import type { Query } from "./query.ts";
@@ -57,6 +57,9 @@ import type {
   View,
 } from "./types.ts";
 import { viewWithoutWords } from "./view_words.ts";
+
+/** With an older record in flight, the banner is not green. */
+const longWaitMs = 20_000;
 
 export interface ViewParts extends RouterPlace {
   readonly survey: Survey;

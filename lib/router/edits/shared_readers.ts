@@ -27,9 +27,13 @@ import {
   type ReaderState,
   sourceName,
 } from "../../plan/paused_readers.ts";
-import { departuresAtOnce, departuresLookMs } from "../limits.ts";
 import { draftAfter, pipelineIdOf, type Step } from "./joint_entry.ts";
 import { readerRefusal } from "./reader_refusal.ts";
+
+/** The least time between two searches for paused readers that miss the records of a shared source. */
+const departuresLookMs = 1_000;
+/** The number of such readers whose notes and gaps a router writes at once. */
+const departuresAtOnce = 64;
 
 type Reader = Readonly<Pipeline>;
 

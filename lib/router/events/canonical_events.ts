@@ -10,7 +10,9 @@ import { enter } from "../../../proto/message_codec.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { WireError, WireReader } from "../../../proto/wire.ts";
 import { viewOf } from "../../data/byte_writer.ts";
-import { comparedEntriesMax } from "../limits.ts";
+
+/** Metadata keys of a pushed event that are compared in place. With more, the codec looks for repeats. */
+const comparedEntriesMax = 32;
 
 export const requestTags = { sourceId: 0x0a, event: 0x12 } as const;
 /** From `recordType` to `eventTime`, a Record has the same tags. */

@@ -11,10 +11,12 @@ import { WireWriter } from "../../../proto/wire_writer.ts";
 import { takeBytes } from "../../base/byte_pool.ts";
 import { pooledBytesMin } from "../../base/limits.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
-import { eventBatchBytesKept } from "../limits.ts";
 import { eventTags } from "./canonical_events.ts";
 import type { EventRequest } from "./event_request.ts";
 import { randomKeyBytes, writeRandomKey } from "./random_keys.ts";
+
+/** Buffer for the records of pushed events that is kept between calls. A larger one is freed. */
+const eventBatchBytesKept = 1024 * 1024;
 
 const batchTags = { batchId: 0x0a, record: 0x12 } as const;
 const recordTags = { id: 0x0a, payload: 0x22 } as const;

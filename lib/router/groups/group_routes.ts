@@ -24,10 +24,14 @@ import type {
   ServiceDirectory,
   ServiceInstance,
 } from "../../records/flow/ports.ts";
-import { groupAskPauseMs, groupMoveMs } from "../limits.ts";
 import { relatedNames } from "../../base/related.ts";
 import { OpenCalls } from "./open_calls.ts";
 import { GroupOwners, type Owner, waitFor } from "./group_owners.ts";
+
+/** Pause between two questions for the open calls of a group whose partitions move. */
+const groupAskPauseMs = 50;
+/** A partition that waits longer for its next member is a trouble of its stage. */
+const groupMoveMs = 30_000;
 
 /** What the router keeps for one assignment of a group. */
 interface Routes {

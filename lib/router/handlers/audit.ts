@@ -1,7 +1,9 @@
 /** Says who made a change: in the log of the router that took the call, and in the history. */
 import { log, type LogFields } from "../../base/log.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
-import { authorCharsMax } from "../limits.ts";
+
+/** Length of the author of a change. A longer one is cut. */
+const authorCharsMax = 200;
 
 /** Marks the calls by which `once` stores its own pipeline. They get no line. A call through a port always gets one. */
 export const ownRunKey = "conveyor-own-run";

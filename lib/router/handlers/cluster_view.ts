@@ -13,9 +13,11 @@ import {
 import type { Member } from "../../metadata/consensus/members.ts";
 import type { Metadata } from "../../metadata/consensus/metadata.ts";
 import { ConveyorError } from "../../base/errors.ts";
-import { clusterStatusTimeoutMs } from "../limits.ts";
 import type { ClusterProblems } from "../problems/cluster_problems.ts";
 import type { Status } from "../../metadata/raft/types.ts";
+
+/** Time to wait for the leader's view of the cluster. Then a node reports its own. */
+const clusterStatusTimeoutMs = 2_000;
 
 /** Asks the leader for its view. */
 export interface LeaderStatusPort {

@@ -6,17 +6,18 @@
  * has no reports yet, and the first one must not raise the watermark past the others.
  */
 import type { Clock } from "../../base/clock.ts";
-import {
-  globalWatermarkFreshMs,
-  globalWatermarkScanMax,
-  watermarkIdleMs,
-} from "../limits.ts";
 import { SteadyClock } from "../../base/steady_clock.ts";
 import type {
   KnownWatermark,
   WatermarksView,
 } from "../../metadata/state/watermarks.ts";
 import type { Reach } from "../../net/access/reach.ts";
+
+/** Time without a report after which a partition no longer holds back the global watermark. */
+export const watermarkIdleMs = 60_000;
+/** With more partitions than the first number, the global watermark is reused for the second. */
+const globalWatermarkScanMax = 1_000;
+const globalWatermarkFreshMs = 100;
 
 interface Search {
   readonly found: KnownWatermark | undefined;

@@ -6,16 +6,14 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { PendingRecords } from "../../../proto/messages/router.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
-import {
-  drainAnswerMs,
-  drainAskTimeoutMs,
-  drainLookMs,
-  drainLookMsMax,
-} from "../limits.ts";
+import { drainAskTimeoutMs, drainLookMs, drainLookMsMax } from "../limits.ts";
 import { timeoutMsMax } from "../../base/limits.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
+
+/** How long before the caller's deadline a drain is answered. */
+const drainAnswerMs = 500;
 
 /** Records of a pipeline in flight at one router or sidecar. */
 export interface PendingAt {

@@ -1,6 +1,9 @@
 /** Cuts the list of pipelines into pages. */
 import type { Pipeline } from "../../../proto/messages/state.ts";
-import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
+
+/** A page of pipelines ends after this many pipelines, or bytes of their configurations. */
+const pipelinesPerPage = 500;
+export const pipelinePageBytes = 256 * 1024;
 
 export function firstPage(
   pipelines: Iterable<Readonly<Pipeline>>,

@@ -13,7 +13,6 @@ import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import { tooManyWait } from "../../records/flow/failure.ts";
 import type { SourceListener } from "../../records/flow/admission/source_listener.ts";
 import type { SourceSession } from "../../records/flow/admission/source_session.ts";
-import { producerPingMs, pushAnswersBytesMax, pushEndMs } from "../limits.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { varintSize } from "../../../proto/field_reader.ts";
 import type {
@@ -21,6 +20,13 @@ import type {
   RecordRange,
 } from "../../../proto/messages/common.ts";
 import { AnswerQueue } from "./answer_queue.ts";
+
+/** Unread answers of a push stream in bytes. Above this, the stream is not read either. */
+export const pushAnswersBytesMax = 4 * 1024 * 1024;
+/** Time for a producer to answer a ping. Then another one may push to its partitions. */
+const producerPingMs = 2_000;
+/** A stream that its producer has ended waits this long for its offset to be stored. */
+const pushEndMs = 3_000;
 
 /** Position of the batch in a message. */
 export interface BatchRange {

@@ -3,8 +3,10 @@
  * second.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { refusalsRememberedMax } from "../limits.ts";
 import { type Log, log } from "../../base/log.ts";
+
+/** Remembered reasons of refusals, which are logged once. The oldest is removed first. */
+export const refusalsRememberedMax = 1_000;
 
 /** Normal ends of streams, which are not logged. */
 const ordinary: readonly Code[] = [

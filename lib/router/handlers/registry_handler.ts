@@ -38,12 +38,14 @@ import { healthOf } from "../../metadata/state/listings.ts";
 import type { ServiceQuery } from "../../metadata/state/services.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
-import { initialCredits } from "../limits.ts";
 import { listedPodServices } from "../replicas/pod_directory.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { serviceChange } from "./service_events.ts";
 import { ServiceHeartbeats } from "./service_heartbeats.ts";
+
+/** Records that a source may send before its first grant. */
+const initialCredits = 1_000;
 
 /** The calls of this node to services. */
 export interface ServiceActivity {

@@ -4,7 +4,9 @@
  * arrives too early is refused, and sent again after the missing ones.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { restorePartsInFlightMax } from "../limits.ts";
+
+/** Parts of a restore that go through the log at the same time. */
+export const restorePartsInFlightMax = 4;
 
 /**
  * Sends one part. FailedPrecondition with the field `part` means that another one must come first.

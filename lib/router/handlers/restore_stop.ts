@@ -19,9 +19,12 @@ import { sourcesIn } from "../../plan/edits/inputs.ts";
 import { withRunningFellows } from "../../plan/paused_readers.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import { jointCommands } from "../edits/joint_entry.ts";
-import { drainAskTimeoutMs, drainLookMs, restoreStopMs } from "../limits.ts";
+import { drainAskTimeoutMs, drainLookMs } from "../limits.ts";
 import { authorOf } from "./audit.ts";
 import type { PendingAt, PendingPort } from "./pipeline_drain.ts";
+
+/** The longest wait of a restore for its sources to stop. It is above the time after which a router gives up a read. */
+const restoreStopMs = 15_000;
 
 /** If `restore` fails, the stopped pipelines run again. */
 export async function whileSourcesStop(

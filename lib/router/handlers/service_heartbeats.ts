@@ -16,13 +16,15 @@ import type {
   LeaseRenewal,
 } from "../../metadata/consensus/lease_keeper.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { heartbeatsAtOnceMax } from "../limits.ts";
 import { overlapped } from "../../net/rpc/overlapped.ts";
 import { normalizedHealth } from "../../metadata/state/service_rules.ts";
 import { GroupCommands } from "./group_commands.ts";
 import { isReplaced } from "./is_replaced.ts";
 import { ReportedLoads } from "./reported_loads.ts";
 import { durationOf } from "../../base/wire_time.ts";
+
+/** Heartbeats of one stream that are processed at the same time. The next one waits. */
+const heartbeatsAtOnceMax = 1_000;
 
 /** The commands already sent on one stream of heartbeats. */
 interface SentCommands {

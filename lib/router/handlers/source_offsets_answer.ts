@@ -16,7 +16,9 @@ import {
 } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
-import { offsetsPerTurn } from "../limits.ts";
+
+/** Offsets that are put into an answer before other work gets its turn. */
+export const offsetsPerTurn = 1_000;
 
 const codec = checkpointService.methods.getSourceOffset.response;
 

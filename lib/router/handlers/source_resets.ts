@@ -34,13 +34,15 @@ import { encodeCommand } from "../../metadata/state/command.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { resetRefusal } from "../../plan/replay_checks.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
-import { startSavesAtOnce } from "../limits.ts";
 import { audit } from "./audit.ts";
 import { holdsIn } from "./offset_maps.ts";
 import { requestIdOf } from "./request_id.ts";
 import { rewind, type RewindParts } from "./source_rewinds.ts";
 import { keepsSettled } from "../../plan/rewind_checks.ts";
 import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
+
+/** Start cursors that a reset stores at the same time. Those of further partitions wait. */
+const startSavesAtOnce = 256;
 
 /** Each method needs a state that is up to date. */
 export class SourceResets {

@@ -14,8 +14,6 @@ import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
 import type { ReplicatedGaps } from "../../hosting/stages/replicated_gaps.ts";
 import {
-  countedPipelinesMax,
-  lastLetterCountMs,
   letterCountMs,
   letterCountRetryMs,
   letterCountTimeoutMs,
@@ -30,6 +28,11 @@ import {
 } from "./letter_reports.ts";
 import { LostStores } from "./lost_stores.ts";
 import type { SparePlace } from "./spare_rules.ts";
+
+/** Pipelines in a report of dead letters. The dead letters of the others count only in its sum. */
+const countedPipelinesMax = 2_000;
+/** Time for the last report of a stopping router. Then it stops without it. */
+const lastLetterCountMs = 1_000;
 
 export interface LetterCountsParts {
   readonly identity: NodeIdentity;

@@ -9,17 +9,15 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
-import {
-  adoptionWaitMs,
-  letterCountMs,
-  spareCallBytesMax,
-  spareRetryMs,
-} from "../limits.ts";
+import { letterCountMs, spareCallBytesMax, spareRetryMs } from "../limits.ts";
 import type { LetterCounts } from "./letter_counts.ts";
 import { orphanOf } from "./orphan_lots.ts";
 import { SpareHolder } from "./spare_holder.ts";
 import { ownerStep } from "./spare_rules.ts";
 import { SpareSender, type SpareSenderParts } from "./spare_sender.ts";
+
+/** Time that an older copy of a store waits at its start for the adoption of its spares. Then it keeps its dead letters. */
+const adoptionWaitMs = 5_000;
 
 export interface LetterSparesParts {
   readonly identity: NodeIdentity;

@@ -27,8 +27,10 @@ import type { ResolvedFilter } from "../../records/dead_letters/dead_letter_hand
 import type { Effect } from "../../records/pipeline/types.ts";
 import { audit, authorOf } from "../handlers/audit.ts";
 import { storedPlace } from "../handlers/shown_calls.ts";
-import { endedReplaysKept } from "../limits.ts";
 import { ReplayJob, type ReplayRun, type Result } from "./replay_job.ts";
+
+/** Replays of dead letters that a router lists after their end. It forgets the oldest. */
+const endedReplaysKept = 20;
 
 /** Reaches the dead letters of the router that a filter names. */
 export interface LetterHolders {

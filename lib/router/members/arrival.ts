@@ -6,9 +6,12 @@ import type {
 } from "../../../proto/messages/cluster.ts";
 import { messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
-import { arrivalLooksPerElection, foundingElections } from "../limits.ts";
+import { arrivalLooksPerElection } from "../limits.ts";
 import { arrivalStep } from "./arrival_step.ts";
 import { greetAll, type Seat } from "./greeting.ts";
+
+/** Election timeouts for which all founders must be empty before the first one begins a cluster. */
+const foundingElections = 3;
 
 export class Arrival {
   readonly #seat: Seat;

@@ -5,8 +5,11 @@ import { foundingService } from "../../../proto/services.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { openChannel } from "../../net/late_channel.ts";
 import { optionsFor } from "../../net/options_for.ts";
-import { greetTimeoutMs, joinTimeoutMs } from "../limits.ts";
 import type { FoundingPort } from "./greeting.ts";
+
+/** Time for a router to answer a greeting, and for the leader to take a router in. Then the router asks again. */
+const greetTimeoutMs = 2_000;
+const joinTimeoutMs = 30_000;
 
 const { greet, join } = foundingService.methods;
 

@@ -9,9 +9,12 @@ import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { removed } from "../../metadata/consensus/refusal.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
-import { memberLooksPerElection, ownVoteElections } from "../limits.ts";
+import { memberLooksPerElection } from "../limits.ts";
 import { greetAll, type Seat } from "./greeting.ts";
 import { Steward, type StewardParts } from "./steward.ts";
+
+/** Election timeouts for which a starting founder waits for its vote. Then it works without. */
+const ownVoteElections = 10;
 
 export interface PresenceParts extends Omit<StewardParts, "seat"> {
   /** Makes the seat, whose calls end with `signal`. */

@@ -5,10 +5,12 @@
 import type { StageName } from "../../connector/contract.ts";
 import { sourceStages } from "../../metadata/state/selection.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { advisedPipelinesMax } from "../../monitor/limits.ts";
 import type { Finding } from "../../monitor/problems/finding.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
 import { relatedNames, relatedStep } from "../../base/related.ts";
+
+/** Pipelines in one advised command. With more, the advice describes them. */
+const advisedPipelinesMax = 20;
 
 export interface DoneStep extends Pick<Finding, "related"> {
   readonly words: string;

@@ -8,11 +8,12 @@
  *   "eu" or "eu-2" registers       nothing is lost
  */
 import type { SourceReplica } from "../../metadata/state/source_presence.ts";
-import {
-  lateSignOfLifeMs,
-  lostSourcesMax,
-  sourceReturnMs,
-} from "../../monitor/limits.ts";
+import { problemLookMs, sourceReturnMs } from "../../monitor/limits.ts";
+
+/** A source can seem alive for this long after its death. A service that registers meanwhile is its successor. */
+const lateSignOfLifeMs = 2 * problemLookMs;
+/** Lost sources of one stage that the cluster remembers. Further ones are not named. */
+const lostSourcesMax = 100;
 
 export interface LostSource
   extends Pick<SourceReplica, "sourceId" | "shares" | "family"> {

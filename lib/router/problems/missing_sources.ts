@@ -20,11 +20,14 @@ import {
   sourcePresences,
 } from "../../metadata/state/source_presence.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { absenceSeenMs, sourceReturnMs } from "../../monitor/limits.ts";
+import { sourceReturnMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
 import { relatedNames } from "../../base/related.ts";
 import { type DoneStep, doneSteps, removal } from "./done_sources.ts";
 import { type LostSource, lostSources } from "./lost_sources.ts";
+
+/** The leader notes within this time that a pulled source has left. A push in that time counts as a later one. */
+const absenceSeenMs = 5_000;
 
 export interface PulledNote {
   /** The selection of the stage. A stored note can lack it. */

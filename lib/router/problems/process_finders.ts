@@ -2,11 +2,7 @@
 import { canBoundHttp } from "../../base/bounded_http.ts";
 import type { Clock } from "../../base/clock.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
-import {
-  eventLastsMs,
-  overloadedLagMs,
-  refusalPauseMs,
-} from "../../monitor/limits.ts";
+import { eventLastsMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
 import { Growth } from "../../monitor/problems/growth.ts";
 import { explained } from "../../monitor/problems/usual_causes.ts";
@@ -19,6 +15,11 @@ import type { PullTroubles } from "../flow_activity.ts";
 import { heldSources } from "./held_sources.ts";
 import { roomFindings } from "./room_finder.ts";
 import { stageFinder } from "./stage_finder.ts";
+
+/** Refusals count as continuous if no pause between them is this long. */
+const refusalPauseMs = 300_000;
+/** A process is overloaded while its event loop is mostly later than this. */
+const overloadedLagMs = 100;
 
 export interface ProcessParts {
   readonly clock: Clock;

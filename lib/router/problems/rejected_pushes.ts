@@ -2,10 +2,14 @@
 import type { Clock } from "../../base/clock.ts";
 import { quote } from "../../base/errors.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { rejectedPushMs, unreadSourcesMax } from "../../monitor/limits.ts";
 import type { Finder } from "../../monitor/problems/finding.ts";
 import { Growth } from "../../monitor/problems/growth.ts";
 import type { UntakenPushes } from "../../records/flow/untaken_pushes.ts";
+
+/** A push to a paused or missing pipeline stays a problem for this long. */
+const rejectedPushMs = 60_000;
+/** The most sources without a pipeline that are a problem at once. A producer can invent any number of them. */
+const unreadSourcesMax = 10;
 
 type PausedState = Pick<State, "pipelines" | "sourceIdsOf">;
 

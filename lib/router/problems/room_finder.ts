@@ -1,7 +1,9 @@
 /** Finds the sources that wait for the room of other pipelines, and warns before all sources do. */
-import { namedHoldersMax } from "../../monitor/limits.ts";
 import type { Finding } from "../../monitor/problems/finding.ts";
 import type { Crowding } from "../../records/flow/admission/crowding.ts";
+
+/** Pipelines that a problem names as the holders of the room for records. */
+const namedHoldersMax = 5;
 
 export function* roomFindings(crowding: Crowding): Iterable<Finding> {
   const { starved, isShort } = crowding;

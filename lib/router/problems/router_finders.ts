@@ -2,7 +2,6 @@
 import { systemClock } from "../../base/clock.ts";
 import { explainsLag } from "../../connector/schedule/last_run.ts";
 import { lastRunOf } from "../../hosting/stages/scheduled_sources.ts";
-import { gapLogAgainMs } from "../../hosting/limits.ts";
 import { placementTroubles } from "../../hosting/placement/excluded_routers.ts";
 import {
   copyReports,
@@ -17,13 +16,19 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { listed } from "../../mirror/name_list.ts";
 import { fillsOf } from "../../hosting/stages/buffer_fills.ts";
-import { bufferFillingShare, oldLagMs } from "../../monitor/limits.ts";
+import { oldLagMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
-import { letterFillWarningShare } from "../../records/limits.ts";
 import { letterLimitOf } from "../letter_bounds.ts";
 import type { FilesState } from "../router_parts.ts";
 import type { StartedNode } from "../start_node.ts";
+
+/** Time after which a stage's gaps are logged again. */
+const gapLogAgainMs = 600_000;
+/** A problem opens when unsettled records take more than this share of a buffer. */
+const bufferFillingShare = 0.75;
+/** The part of a pipeline's limit for dead letters at which a problem opens. */
+const letterFillWarningShare = 0.5;
 
 export interface RouterFinderParts {
   readonly node: StartedNode;

@@ -1,12 +1,6 @@
 /** Finds the problems of the stages in one router or sidecar. */
 import type { Clock } from "../../base/clock.ts";
-import {
-  eventLastsMs,
-  hangingMs,
-  idleFailureMs,
-  oldRecordMs,
-  slowStageRecords,
-} from "../../monitor/limits.ts";
+import { eventLastsMs, oldRecordMs } from "../../monitor/limits.ts";
 import type {
   Finder,
   Finding,
@@ -29,6 +23,13 @@ import type { StageRun } from "../../records/flow/stages/stage_run.ts";
 import { textOf } from "../handlers/stage_status.ts";
 import { withRelated } from "../../base/related.ts";
 import { HeldSinks } from "./held_sinks.ts";
+
+/** The failure of a stage without records is past after this time. */
+const idleFailureMs = 60_000;
+/** A stage hangs if it gets no answer for this long, and for much longer than its calls take. */
+export const hangingMs = 60_000;
+/** A stage is slow while more records wait. */
+const slowStageRecords = 5_000;
 
 export function stageFinder(
   flow: Pick<Flow, "usedRuns">,

@@ -8,13 +8,14 @@ import { surelyDueMs, triggerName } from "../../connector/schedule/last_run.ts";
 import { noteIn } from "../../hosting/stages/gap_checkpoints.ts";
 import { lastRunOf } from "../../hosting/stages/scheduled_sources.ts";
 import type { State } from "../../metadata/state/state.ts";
-import {
-  runLookMs,
-  stalledRunFactor,
-  stalledRunMs,
-} from "../../monitor/limits.ts";
 import type { Finder } from "../../monitor/problems/finding.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
+
+/** A run is stalled if it delivers nothing for this long, and for this many times the duration of the last run. */
+const stalledRunMs = 600_000;
+const stalledRunFactor = 2;
+/** Time for which a source is left out of the looks after its runs were found in order. */
+const runLookMs = 30_000;
 
 interface RunSource {
   readonly stage: StageName;

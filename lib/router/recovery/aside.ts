@@ -9,7 +9,9 @@ import { emptyStore } from "../../metadata/store/open_store.ts";
 import { privateFolderMode } from "../../metadata/store/private_files.ts";
 import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
-import { asidesMax } from "./limits.ts";
+
+/** States that a data directory keeps aside. The oldest one is deleted first. */
+const asidesMax = 3;
 
 export interface Aside {
   readonly folder: string;

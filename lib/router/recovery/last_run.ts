@@ -12,7 +12,11 @@ import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import { privateFileMode } from "../../metadata/store/private_files.ts";
 import { readFile } from "../../metadata/store/replace_file.ts";
-import { crashedMsMax, lastRunRenewMs } from "./limits.ts";
+
+/** A running router renews its file "last-run" this often. */
+const lastRunRenewMs = 60_000;
+/** A directory whose router has crashed longer ago may be a snapshot. */
+const crashedMsMax = 10 * 60_000;
 
 /** Later versions must read this form. */
 const form = /^(\S+) (running|stopped) (\d+)\n$/;

@@ -10,13 +10,16 @@ import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import { LockedError } from "../../metadata/store/file_lock.ts";
 import { readFile } from "../../metadata/store/replace_file.ts";
-import {
-  answerPollMs,
-  answerWaitMs,
-  orderLastsMs,
-  orderPollMs,
-} from "./limits.ts";
 import type { Step } from "./recovery.ts";
+
+/** Time between a router's looks for an order. */
+const orderPollMs = 1_000;
+/** Time between the command's looks for the answer. */
+const answerPollMs = 100;
+/** Time in which a router must take an order. It ignores an older one. */
+const orderLastsMs = 10_000;
+/** Time for a router to answer. At its start, it first verifies its files. */
+const answerWaitMs = 60_000;
 
 interface Order {
   readonly id: string;

@@ -5,7 +5,11 @@
 import type { Clock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
 import { type Metric, single } from "../../monitor/sample.ts";
-import { otherHistoriesMax, otherHistoryLastsMs } from "./limits.ts";
+
+/** Time after the last refusal at which the alert of another history ends. It outlasts a slow look. */
+export const otherHistoryLastsMs = 10_000;
+/** Findings that the alert lists. */
+const otherHistoriesMax = 16;
 
 const advice = "Keep the side that has your pipelines. " +
   'If it has no leader, run "conveyor recover" on its router. ' +

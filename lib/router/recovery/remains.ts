@@ -18,7 +18,13 @@ import type {
   RaftStore,
   SnapshotManifest,
 } from "../../metadata/store/store.ts";
-import { lostCommandsMax, lostNodeIdsMax, lostReadsMax } from "./limits.ts";
+
+/** How far a recovery raises the log index, the term and the number of commands. */
+const lostCommandsMax = 1_000_000_000;
+/** A recovery skips the sequence numbers of this many reads of each partition. */
+const lostReadsMax = 1_000n;
+/** A recovery skips at least this many node ids. After three members, the next id is 1001. */
+const lostNodeIdsMax = 500;
 
 /** The state at the end of a store's log. */
 export interface Remains {

@@ -15,10 +15,12 @@ import { storedIdentity } from "../../metadata/store/stored_identity.ts";
 import { configOf } from "../../plan/stored_plan.ts";
 import type { StartedNode } from "../start_node.ts";
 import { type Aside, noteReported, unreported } from "./aside.ts";
-import { lossReportAgainMs } from "./limits.ts";
 import { type Histories, type Loss, lossesOf } from "./losses.ts";
 import { remainsOf } from "./remains.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+
+/** Time between attempts to store the gaps of a lost history. */
+const lossReportAgainMs = 3_000;
 
 /** Stands for the stage of these gaps. */
 const stageId = "(restore)";

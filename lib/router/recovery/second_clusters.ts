@@ -20,7 +20,10 @@ import type { ResolvedRouterOptions } from "../router_options.ts";
 import type { StartedNode } from "../start_node.ts";
 import { askStatus } from "./ask_status.ts";
 import { FormerCluster } from "./former_cluster.ts";
-import { memberAnswerMs, moveElections, probeMs } from "./limits.ts";
+import { memberAnswerMs, moveElections } from "./limits.ts";
+
+/** Time between a leader's looks for a second cluster. */
+const probeMs = 3_000;
 
 /** Runs until `signal` aborts. */
 export async function probeAddresses(

@@ -30,9 +30,11 @@ import type { ServiceQuery } from "../../metadata/state/services.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
 import type { Reach } from "../../net/access/reach.ts";
-import { podReplicasMax } from "../limits.ts";
 import { memoized } from "../../base/memoized.ts";
 import { isSameList } from "../../metadata/state/handing_over.ts";
+
+/** Equal replicas in pods that one sidecar learns of. Other sidecars call the others. */
+export const podReplicasMax = 256;
 
 type Replicas = readonly PodReplica[];
 

@@ -1,7 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /** Exact arithmetic on the decimal texts of records. */
 import { withoutZeros } from "../../table/number_text.ts";
-import { averageDigits, totalDigitsMax } from "../limits.ts";
+import { totalDigitsMax } from "../limits.ts";
+
+/** Digits that an average has after those of its sum. The rest is rounded. */
+const averageDigits = 20;
 
 /** 12.50 has the units 1250 and the scale 2. The scale is never negative. */
 export interface Decimal {

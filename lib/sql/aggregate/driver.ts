@@ -3,12 +3,14 @@ import { Code } from "../../base/errors.ts";
 import type { Connections } from "../../connector/connection/pool.ts";
 import { sessionWrite } from "../../connector/connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../connector/contract.ts";
-import { aggregateSetupMs } from "../limits.ts";
 import { EmptyColumns } from "./empty_columns.ts";
 import type { AggregateOptions } from "./options.ts";
 import { TotalsSession } from "./session.ts";
 import { checkTables, hasRows } from "./setup.ts";
 import type { Store } from "./store.ts";
+
+/** Time for a database to check or create the tables of `aggregate`. Then the sink tries again. */
+const aggregateSetupMs = 20_000;
 
 export function aggregateDriver<
   Options extends AggregateOptions,

@@ -7,11 +7,13 @@ import {
   ValueWarnings,
 } from "../../connector/sink/value_warnings.ts";
 import type { BatchView } from "../../data/batch_view.ts";
-import { otherCaseRecordsMax } from "../limits.ts";
 import type { AggregateOptions } from "./options.ts";
 import { otherCaseNote } from "./other_case.ts";
 import type { Row } from "./store.ts";
 import type { Column } from "./tables.ts";
+
+/** Records of each write in which totals look for another spelling of an empty column's field. Each costs a parse. */
+const otherCaseRecordsMax = 100;
 
 const warning: ValueWarning = {
   ...emptyColumn,

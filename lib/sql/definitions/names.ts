@@ -1,9 +1,12 @@
 /** Fits names into the length that each database takes, and names indexes and keys. Targets have these names, so they never change. */
 import { crc32c } from "../../base/crc32c.ts";
 import { digest } from "../../connector/digest.ts";
-import { columnStemBytesMax, ruleNameBytesMax } from "../limits.ts";
+import { ruleNameBytesMax } from "../limits.ts";
 import { type ColumnPurpose, copyPurpose, type Purpose } from "./purposes.ts";
 import { columnsOf, type Rule } from "./rules.ts";
+
+/** Bytes of a source's name in a name that ends with a checksum. The rest is cut. */
+const columnStemBytesMax = 54;
 
 const encoder = new TextEncoder();
 

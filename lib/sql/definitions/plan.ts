@@ -18,9 +18,13 @@ import type {
   TableDefinition,
 } from "../../connector/table_definition.ts";
 import { nameOfType, typeNamed, withSize } from "../../table/postgres_types.ts";
-import { indexEntryCharsMax, wholeIndexCharsMax } from "../limits.ts";
 import type { ColumnPurpose, Purpose } from "./purposes.ts";
 import type { ColumnRule, IndexRule } from "./rules.ts";
+
+/** Length of a text that is indexed whole, in place of its prefix. A longer text keeps the prefix. */
+const wholeIndexCharsMax = 512;
+/** The same for all texts of an index together. An entry of PostgreSQL holds 2,700 bytes, and a character has up to four. */
+const indexEntryCharsMax = 640;
 
 /** Its columns have their planned types. All names are those of the source. */
 export interface PlannedTable extends Omit<TableDefinition, "leftOut"> {

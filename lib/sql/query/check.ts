@@ -7,8 +7,10 @@ import { scheduleOf } from "../../connector/schedule/schedule.ts";
 import { requireDistinct } from "../lookup_options.ts";
 import type { Dialect, QuerySession } from "./dialect.ts";
 import { overlapOf } from "./floor.ts";
-import { queryCheckTimeoutMs } from "./limits.ts";
 import { type QueryOptions, querySchedule } from "./options.ts";
+
+/** Time for the server to check a query at `apply`. Then it counts as unavailable. */
+const queryCheckTimeoutMs = 20_000;
 
 /** The check of `apply`. It fetches no row of the result. Returns warnings. */
 export async function checkQuery(

@@ -6,14 +6,13 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { QuerySession, Writers } from "./dialect.ts";
-import {
-  queryOverlapMs,
-  queryOverlapRows,
-  queryWritersLookMs,
-  queryWritersWaitMs,
-} from "./limits.ts";
+import { queryOverlapMs, queryOverlapRows } from "./limits.ts";
 import type { Overlap, QueryOptions } from "./options.ts";
 import type { Position } from "./position.ts";
+
+/** Time for which a pass waits for open writers, and the pause between two looks. Then the overlap grows. */
+const queryWritersWaitMs = 1_000;
+const queryWritersLookMs = 20;
 
 type Floors = Pick<Position, "floor" | "nextFloor">;
 

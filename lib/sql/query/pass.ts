@@ -7,14 +7,13 @@ import type { DataType } from "../../table/data_type.ts";
 import type { ReadRecords } from "../../connector/contract.ts";
 import type { QuerySession } from "./dialect.ts";
 import { KnownRows } from "./known_rows.ts";
-import {
-  queryEventBytes,
-  queryEventRows,
-  queryHeldBytesMax,
-} from "./limits.ts";
+import { queryEventBytes, queryEventRows } from "./limits.ts";
 import { cursorOf, type Position } from "./position.ts";
 import type { RowBuffer, RowMarks } from "./row_buffer.ts";
 import { extended, rowsIn, type Span } from "./spans.ts";
+
+/** Bytes of rows that wait until their span is complete. With more, the rows are sent again. */
+const queryHeldBytesMax = 32 * 1024 * 1024;
 
 export interface PassParts {
   readonly session: Pick<QuerySession, "select" | "fetch">;

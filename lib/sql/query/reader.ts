@@ -30,11 +30,7 @@ import { JsonNulls } from "../json_nulls.ts";
 import { orderOf, sourceOf } from "./check.ts";
 import type { Dialect, QuerySession } from "./dialect.ts";
 import { fromFloor, overlapOf, raised } from "./floor.ts";
-import {
-  queryBlockedMsMax,
-  queryResultSpansMax,
-  querySpansMax,
-} from "./limits.ts";
+import { querySpansMax } from "./limits.ts";
 import { NewColumns } from "./new_columns.ts";
 import { type QueryOptions, querySchedule } from "./options.ts";
 import { Pass } from "./pass.ts";
@@ -47,6 +43,11 @@ import {
 import { RowBuffer } from "./row_buffer.ts";
 import { rowsIn } from "./spans.ts";
 import { checkNamedColumns, TypedResult } from "./typed_result.ts";
+
+/** Spans in which a cursor describes a run of rows without a cursor column. Only an interrupted pass needs them, and a long load stores many cursors. */
+const queryResultSpansMax = 512;
+/** Time for which a blocked pipeline may hold a query without `cursor`. Then the source ends it, so that vacuum can work. */
+const queryBlockedMsMax = 300_000;
 
 type Events = AsyncGenerator<ReadEvent, Position>;
 

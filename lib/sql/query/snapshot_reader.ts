@@ -29,11 +29,14 @@ import type {
   QuerySession,
   TableLines,
 } from "./dialect.ts";
-import { queryBlockBytes, queryEventBytes, queryEventRows } from "./limits.ts";
+import { queryEventBytes, queryEventRows } from "./limits.ts";
 import type { SnapshotOptions } from "./options.ts";
 import { RecordLines } from "./record_lines.ts";
 import { chosenTables, missedTables, refuseElsewhere } from "./table_choice.ts";
 import { checkNamedColumns, TypedResult } from "./typed_result.ts";
+
+/** Bytes of lines from which a snapshot yields a block. */
+const queryBlockBytes = 512 * 1024;
 
 export class SnapshotReader implements Reader {
   readonly #dialect: Dialect;

@@ -1,10 +1,10 @@
 /** Compares the rate of a backlog into Parquet with that of the same pipeline without a linger. */
 import { assertEquals } from "@std/assert";
+import { cursorLagRecordsMax } from "../../../lib/connector/cursor/cursor_read.ts";
 import {
   parquetBatchBytes,
   parquetBatchRecords,
-} from "../../../lib/connector/sink/limits.ts";
-import { cursorLagRecordsMax } from "../../../lib/connector/cursor/limits.ts";
+} from "../../../lib/connector/sink/bulk_batch.ts";
 import { creditWindowRecords } from "../../../lib/records/limits.ts";
 import {
   backlogs,

@@ -9,10 +9,8 @@ import {
   assertRejects,
 } from "@std/assert";
 import { fileSource } from "../../../lib/builtin/file/definition.ts";
-import {
-  fileRemovalRetryMs,
-  openFilesMax,
-} from "../../../lib/builtin/file/limits.ts";
+import { openFilesMax } from "../../../lib/builtin/file/limits.ts";
+import { fileRemovalRetryMs } from "../../../lib/builtin/file/done_files.ts";
 import { driver } from "../../../lib/builtin/file/source.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";

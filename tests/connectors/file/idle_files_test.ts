@@ -2,14 +2,16 @@
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals } from "@std/assert";
 import {
-  fileCompareBytesPerMs,
   filePollMs,
   fileQuietMs,
-  fileScanMsMax,
-  filesPerTurn,
   quietFilePollMs,
 } from "../../../lib/builtin/file/limits.ts";
-import { folderVersion } from "../../../lib/builtin/file/listing.ts";
+import { fileCompareBytesPerMs } from "../../../lib/builtin/file/content_sum.ts";
+import { fileScanMsMax } from "../../../lib/builtin/file/file_set.ts";
+import {
+  filesPerTurn,
+  folderVersion,
+} from "../../../lib/builtin/file/listing.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { stringify } from "yaml";
 import { digest } from "../../../lib/connector/digest.ts";
-import { mergeAttemptsMax } from "../../../lib/connector/files/limits.ts";
+import { mergeAttemptsMax } from "../../../lib/connector/files/file_merger.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { fileSink } from "../../../lib/builtin/file/definition.ts";
 import { driver } from "../../../lib/builtin/file/sink_driver.ts";
-import { openTargetsMax } from "../../../lib/connector/names/limits.ts";
+import { openTargetsMax } from "../../../lib/connector/names/target_writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {

@@ -11,7 +11,7 @@ import { digest } from "../../../lib/connector/digest.ts";
 import { FileMerger } from "../../../lib/connector/files/file_merger.ts";
 import { FileChanged } from "../../../lib/connector/files/folder_store.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
-import { parquetGroupBytes } from "../../../lib/formats/limits.ts";
+import { parquetGroupBytes } from "../../../lib/formats/parquet/file_joiner.ts";
 import {
   bytesOf,
   openSink,

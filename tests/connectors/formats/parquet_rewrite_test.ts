@@ -5,7 +5,7 @@ import { fileSink } from "../../../lib/builtin/file/definition.ts";
 import { driver } from "../../../lib/builtin/file/sink.ts";
 import { SinkFolder } from "../../../lib/builtin/file/sink_folder.ts";
 import { FileChanged } from "../../../lib/connector/files/folder_store.ts";
-import { rewrittenBytesMax } from "../../../lib/connector/files/limits.ts";
+import { rewrittenBytesMax } from "../../../lib/connector/files/folder_rewrite.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {

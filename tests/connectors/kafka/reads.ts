@@ -8,11 +8,11 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
+import { kafkaDecodedBytesMax } from "../../../lib/builtin/kafka/source.ts";
 import {
   kafkaCollectingPartitionsMax,
-  kafkaDecodedBytesMax,
   kafkaLongPollMs,
-} from "../../../lib/builtin/kafka/limits.ts";
+} from "../../../lib/builtin/kafka/broker_fetcher.ts";
 import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import { Pace } from "../../../lib/connector/source/pace.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";

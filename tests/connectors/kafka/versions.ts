@@ -2,10 +2,8 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { wordsOf } from "../../../lib/builtin/connectors.ts";
-import {
-  kafkaPartitionFetchBytes,
-  kafkaUnwatchedMs,
-} from "../../../lib/builtin/kafka/limits.ts";
+import { kafkaPartitionFetchBytes } from "../../../lib/builtin/kafka/limits.ts";
+import { kafkaUnwatchedMs } from "../../../lib/builtin/kafka/broker_fetcher.ts";
 import { viewOf } from "../../../lib/data/byte_writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";

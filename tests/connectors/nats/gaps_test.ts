@@ -7,7 +7,7 @@ import {
   assertRejects,
 } from "@std/assert";
 import { natsSource } from "../../../lib/builtin/nats/definition.ts";
-import { natsPullMessages } from "../../../lib/builtin/nats/limits.ts";
+import { natsPullMessages } from "../../../lib/builtin/nats/ordered_consumer.ts";
 import { driver } from "../../../lib/builtin/nats/source.ts";
 import { optionsOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import {

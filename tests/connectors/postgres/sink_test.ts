@@ -2,9 +2,11 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { postgresNewRowsMin } from "../../../lib/builtin/postgres/limits.ts";
 import { driver as byTable } from "../../../lib/builtin/postgres/sink.ts";
-import { driver } from "../../../lib/builtin/postgres/sink/writer.ts";
+import {
+  driver,
+  postgresNewRowsMin,
+} from "../../../lib/builtin/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

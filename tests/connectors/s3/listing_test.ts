@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
 import { s3Source } from "../../../lib/builtin/s3/definition.ts";
-import { objectsRememberedMax } from "../../../lib/builtin/s3/limits.ts";
+import { objectsRememberedMax } from "../../../lib/builtin/s3/object_cursor.ts";
 import { driver } from "../../../lib/builtin/s3/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";

@@ -4,7 +4,7 @@ import { BatchView } from "../../../lib/data/batch_view.ts";
 import { type Block, BlockBuilder } from "../../../lib/data/block.ts";
 import { BlockBatch } from "../../../lib/data/block_batch.ts";
 import type { CellForm } from "../../../lib/data/cell_json.ts";
-import { blockStepBytesMin } from "../../../lib/sql/limits.ts";
+import { blockStepBytesMin } from "../../../lib/sql/block_writes.ts";
 import type { TypedColumn } from "../../../lib/table/block_types.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";
 import { typeNamed } from "../../../lib/table/postgres_types.ts";

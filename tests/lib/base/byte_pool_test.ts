@@ -5,16 +5,14 @@ import {
   keepBuffer,
   keepSpare,
   lendWithPrefix,
+  pooledBuffersMax,
+  pooledBytesMax,
   returnBytes,
   takeBytes,
   takeMessage,
   takeSpare,
 } from "../../../lib/base/byte_pool.ts";
-import {
-  pooledBuffersMax,
-  pooledBytesMax,
-  pooledBytesMin,
-} from "../../../lib/base/limits.ts";
+import { pooledBytesMin } from "../../../lib/base/limits.ts";
 
 Deno.test("returnBytes() empties old views, and the next user sees no old bytes outside its message", () => {
   const first = takeBytes(100_000).fill(7);

@@ -1,6 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { clockTrustMs } from "../../../lib/base/limits.ts";
-import { SteadyClock } from "../../../lib/base/steady_clock.ts";
+import { clockTrustMs, SteadyClock } from "../../../lib/base/steady_clock.ts";
 
 const dayMs = 24 * 60 * 60_000;
 

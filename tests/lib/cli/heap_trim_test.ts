@@ -1,7 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { heapTrimMs, onceUntrimmedBytes } from "../../../lib/base/limits.ts";
 import {
+  heapTrimMs,
   needsTrim,
+  onceUntrimmedBytes,
   swingAfter,
   untrimmedBytes,
 } from "../../../lib/cli/heap_trim.ts";

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { JsonDocument } from "../../../lib/data/json_document.ts";
-import { layoutMissesMax } from "../../../lib/data/limits.ts";
+import { layoutMissesMax } from "../../../lib/data/json_scan.ts";
 import { pick } from "../../fixtures/wire/mutations.ts";
 
 Deno.test("JsonMembers copies only what JSON.stringify would write", () => {

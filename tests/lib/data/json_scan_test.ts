@@ -2,8 +2,12 @@ import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { ByteWriter, viewOf } from "../../../lib/data/byte_writer.ts";
 import { syntaxFault } from "../../../lib/data/json_reader.ts";
-import { JsonFlag, JsonParts, scanJson } from "../../../lib/data/json_scan.ts";
-import { layoutMissesMax } from "../../../lib/data/limits.ts";
+import {
+  JsonFlag,
+  JsonParts,
+  layoutMissesMax,
+  scanJson,
+} from "../../../lib/data/json_scan.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 
 function scan(text: string, parts?: JsonParts): number {

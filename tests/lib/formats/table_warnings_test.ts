@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { advised } from "../../../lib/base/problem.ts";
 import { assertEquals, assertMatch } from "@std/assert";
-import { summedRowsMax } from "../../../lib/formats/limits.ts";
+import { summedRowsMax } from "../../../lib/formats/table_warnings.ts";
 import { RowList } from "../../../lib/formats/row_list.ts";
 import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
 import { rowsXml, workbookOf, zipRows } from "../../fixtures/formats/zips.ts";

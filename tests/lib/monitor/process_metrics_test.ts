@@ -1,6 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { loopLagProbeMs } from "../../../lib/monitor/limits.ts";
-import { ProcessMetrics } from "../../../lib/monitor/process_metrics.ts";
+import {
+  loopLagProbeMs,
+  ProcessMetrics,
+} from "../../../lib/monitor/process_metrics.ts";
 
 Deno.test("ProcessMetrics reports memory, and the longest delay of the last minute to every scraper", () => {
   let nowMs = 0;

@@ -1,6 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { warningsMax, warningsPeriodMs } from "../../../lib/net/limits.ts";
-import { RareWarnings } from "../../../lib/net/rare_warnings.ts";
+import {
+  RareWarnings,
+  warningsMax,
+  warningsPeriodMs,
+} from "../../../lib/net/rare_warnings.ts";
 
 Deno.test("RareWarnings logs each warning once in a period, up to a limit", () => {
   let [ms, lines] = [0, 0];

@@ -2,12 +2,10 @@ import { assert, assertEquals } from "@std/assert";
 import { BackupClient } from "../../../clients/backup_client.ts";
 import { commitOffsets } from "../../../lib/metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../../lib/metadata/consensus/replicated_state.ts";
-import {
-  offsetLookupTimeoutMs,
-  pipelinesSliceMs,
-} from "../../../lib/router/limits.ts";
+import { offsetLookupTimeoutMs } from "../../../lib/router/limits.ts";
 import {
   type PipelinesPort,
+  pipelinesSliceMs,
   PipelineSupervisor,
 } from "../../../lib/router/pipeline_supervisor.ts";
 import { adminService } from "../../../proto/services.ts";

@@ -12,7 +12,10 @@ import {
 } from "../../../lib/metadata/state/pull_assignments.ts";
 import { State } from "../../../lib/metadata/state/state.ts";
 import type { ServedStage } from "../../../lib/records/flow/ports.ts";
-import { directoryFor } from "../../../lib/router/replicas/pod_directory.ts";
+import {
+  directoryFor,
+  podReplicasMax,
+} from "../../../lib/router/replicas/pod_directory.ts";
 import { StateDirectory } from "../../../lib/router/service_directory.ts";
 import type { PodDirectory } from "../../../proto/messages/sidecar.ts";
 import { sidecarService } from "../../../proto/services.ts";
@@ -27,7 +30,6 @@ import { withPods } from "../../fixtures/state/pods.ts";
 import { randomCommand } from "../../fixtures/state/random_commands.ts";
 import { restore } from "../../fixtures/state/restore.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";
-import { podReplicasMax } from "../../../lib/router/limits.ts";
 
 const names = ["name-0", "name-1", "name-2", "name-3", ""];
 const sourceIds = ["source-0", "source-1"];

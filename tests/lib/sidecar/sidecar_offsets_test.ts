@@ -1,12 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import type { PartitionPosition } from "../../../lib/records/flow/ports.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import {
-  sidecarCommitsAtOnce,
-  sidecarSourcesKeptMax,
-} from "../../../lib/sidecar/limits.ts";
+import { sidecarSourcesKeptMax } from "../../../lib/sidecar/limits.ts";
 import {
   type OffsetsClient,
+  sidecarCommitsAtOnce,
   SidecarOffsets,
 } from "../../../lib/sidecar/sidecar_offsets.ts";
 

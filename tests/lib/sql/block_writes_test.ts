@@ -1,12 +1,13 @@
 import { assertEquals } from "@std/assert";
 import type { SessionCall } from "../../../lib/connector/connection/session_writer.ts";
 import { BlockBatch } from "../../../lib/data/block_batch.ts";
-import { BlockWrites, type LineWriter } from "../../../lib/sql/block_writes.ts";
-import type { FieldWarnings } from "../../../lib/sql/field_warnings.ts";
 import {
   blockStepBytesMin,
+  BlockWrites,
   declaringRowsMax,
-} from "../../../lib/sql/limits.ts";
+  type LineWriter,
+} from "../../../lib/sql/block_writes.ts";
+import type { FieldWarnings } from "../../../lib/sql/field_warnings.ts";
 import type { StoredColumn } from "../../../lib/sql/table.ts";
 import type { TableKeeper } from "../../../lib/sql/table_keeper.ts";
 import { blockOf, orderRows, orderShape } from "../../fixtures/data/blocks.ts";

@@ -7,7 +7,7 @@ import { boundedYaml, yamlValue } from "../../../lib/apply/yaml_bounds.ts";
 import { Grants } from "../../../lib/hosting/stages/grants.ts";
 import { functionSecrets } from "../../../lib/hosting/stages/secrets.ts";
 import { checkSize } from "../../../lib/metadata/backup/backup_rules.ts";
-import { historyChangeBytes } from "../../../lib/metadata/limits.ts";
+import { historyChangeBytes } from "../../../lib/metadata/state/history.ts";
 import { bundleFunction } from "../../../lib/apply/function_bundle.ts";
 import {
   defaultBounds,

@@ -25,7 +25,6 @@ import type { SinkDriver, TableName } from "../../../connector/contract.ts";
 import { digest } from "../../../connector/digest.ts";
 import { textOf } from "../../../connector/http/http_answer.ts";
 import type { ElasticsearchOptions } from "../definition.ts";
-import { mirrorRemovedDocumentsMax } from "../limits.ts";
 import { ElasticsearchEditor } from "./editor.ts";
 import {
   columnsIn,
@@ -41,6 +40,9 @@ import {
   targetOf,
 } from "./layout.ts";
 import { errorOf, MirrorServer } from "./server.ts";
+
+/** Old documents that a mirror finds and deletes with one request. More need another one. */
+const mirrorRemovedDocumentsMax = 10_000;
 
 export const driver: SinkDriver<ElasticsearchOptions> = storeDriver(
   (options, { log }) => new ElasticsearchStore(options, log),

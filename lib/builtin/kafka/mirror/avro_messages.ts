@@ -15,13 +15,15 @@ import { Registry } from "../../../connector/schemas/registry.ts";
 import { changesData } from "../../../connector/schemas/rules.ts";
 import { checkWriteRules } from "../../../connector/schemas/subjects.ts";
 import type { SinkOptions } from "../definition.ts";
-import { kafkaMirrorSchemasAtOnce } from "../limits.ts";
 import {
   keySchema,
   plainConvert,
   typeOfText,
   valueSchema,
 } from "./avro_schemas.ts";
+
+/** Topics whose schemas a mirror registers at the same time. Further topics take the next step. */
+const kafkaMirrorSchemasAtOnce = 16;
 
 /** Each function replaces the JSON in its writer. It throws MalformedChange. */
 export interface TableEncoders {

@@ -21,7 +21,6 @@ import {
 import { produceWhileLeading } from "../leader_watch.ts";
 import {
   kafkaMirrorHeldBytesMax,
-  kafkaMirrorWaitMs,
   kafkaRequestBytes,
   kafkaRequestTimeoutMs,
   kafkaRetryMs,
@@ -41,6 +40,9 @@ import { exactHeader, stampHeader } from "./stamp.ts";
 import type { KafkaTarget } from "./target.ts";
 import type { Mirror } from "./topics.ts";
 import { type ProtocolError, succeeded } from "../wire/errors.ts";
+
+/** Least time that a broker gets to store the messages of a mirror. Then they are sent again. */
+const kafkaMirrorWaitMs = 30_000;
 
 /** Kafka has refused a message of this record. The text ends with the way out. */
 export class RefusedMessage extends Error {

@@ -4,7 +4,9 @@
  */
 import type { StageMemory } from "../../../connector/contract.ts";
 import { digest } from "../../../connector/digest.ts";
-import { kafkaMirrorFieldsBytesMax } from "../limits.ts";
+
+/** The names of a topic's computed fields that a mirror remembers. Further fields are written, but not remembered. */
+const kafkaMirrorFieldsBytesMax = 16 * 1024;
 
 export class FunctionFields {
   readonly #memory: StageMemory | undefined;

@@ -35,7 +35,6 @@ import { nameKey } from "../../../connector/names/table_patterns.ts";
 import type { ValueWarnings } from "../../../connector/sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
-import { kafkaMirrorProducerAgeMs } from "../limits.ts";
 import { hasId } from "../topic_client.ts";
 import type { AvroMessages } from "./avro_messages.ts";
 import {
@@ -60,6 +59,9 @@ import {
   topicName,
   withTemplate,
 } from "./topics.ts";
+
+/** Age at which a mirror renews its producer. Kafka forgets an unused transactional id after 7 days. */
+const kafkaMirrorProducerAgeMs = 3_600_000;
 
 /** What outlives a session. */
 export interface Reports {

@@ -1,8 +1,11 @@
 /** Cuts the bytes from a broker into answers. Each begins with its size and the number of its request. */
-import { kafkaReadBytes, kafkaSpareBytesMax } from "../limits.ts";
+import { kafkaSpareBytesMax } from "../limits.ts";
 import { WrongSetup } from "./errors.ts";
 import { FieldReader } from "./fields.ts";
 import type { Receiver } from "./socket.ts";
+
+/** Bytes of a connection's buffer for answers. A larger answer borrows memory. */
+export const kafkaReadBytes = 32 * 1024;
 
 /** The bytes are not those of the next answer. */
 export class ForeignAnswer extends Error {}

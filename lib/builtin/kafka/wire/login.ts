@@ -6,9 +6,11 @@ import { createHash, createHmac, pbkdf2, randomUUID } from "node:crypto";
 import { quote } from "../../../base/errors.ts";
 import type { BrokerConnection } from "../broker_connection.ts";
 import type { Tokens, TopicOptions } from "../definition.ts";
-import { kafkaScramRoundsMin } from "../limits.ts";
 import { saslAuthenticate, saslHandshake } from "../requests.ts";
 import { ProtocolError, WrongSetup } from "./errors.ts";
+
+/** Least iterations of SCRAM. If a broker asks for fewer, the login fails. */
+const kafkaScramRoundsMin = 4_096;
 
 export interface Login {
   readonly mechanism: string;

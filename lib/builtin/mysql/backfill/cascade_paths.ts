@@ -3,8 +3,10 @@
 import type { TableName } from "../../../connector/contract.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import type { Edge } from "../changes/cascades.ts";
-import { mysqlCascadePathsMax } from "../limits.ts";
 import type { CascadeGraph } from "./cascade_graph.ts";
+
+/** Ways on which one change reaches other tables. The tables at further ones are copied again. */
+export const mysqlCascadePathsMax = 1_000;
 
 /** For each column that changes, the column of the first row that has its new value. Null stands for NULL. */
 type Settings = ReadonlyMap<string, string | null>;

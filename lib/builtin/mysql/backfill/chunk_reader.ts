@@ -10,13 +10,16 @@ import { chunkBytesMax } from "../../../mirror/limits.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { Connection, quoted } from "../connection.ts";
 import { isServerError } from "../faults.ts";
-import { mysqlChunkLockSeconds, mysqlKeylessRowsMax } from "../limits.ts";
+import { mysqlKeylessRowsMax } from "../limits.ts";
 import type { ServerOptions } from "../server_options.ts";
 import type { CatalogTable } from "./catalog.ts";
 import { Chunk, keyJson } from "./chunk.ts";
 import { selected } from "./columns.ts";
 import { numberColumn } from "./keyless.ts";
 import { behind, boundOf, equalTo, type KeyPart, recordText } from "./keys.ts";
+
+/** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
+const mysqlChunkLockSeconds = 1;
 
 export interface Range {
   readonly chunk: Chunk;

@@ -20,13 +20,7 @@ import { isDate } from "../changed_values.ts";
 import type { ChangeStream } from "../changes/change_stream.ts";
 import type { Connection } from "../connection.ts";
 import { isServerError, wordsOf } from "../faults.ts";
-import {
-  mysqlCascadePauseMs,
-  mysqlCatalogCheckMs,
-  mysqlCatalogCheckShare,
-  mysqlKeylessRowsPerSecond,
-  mysqlRequestPollMs,
-} from "../limits.ts";
+import { mysqlCascadePauseMs, mysqlKeylessRowsPerSecond } from "../limits.ts";
 import type { ServerOptions } from "../server_options.ts";
 import { type Admitted, follow, isFollowed } from "./admission.ts";
 import { CascadeGraph } from "./cascade_graph.ts";
@@ -46,6 +40,13 @@ import { hasRequests, takeRequests } from "./requests.ts";
 import type { ServerRules } from "./rules.ts";
 import { SecondReads } from "./second_reads.ts";
 import { queueStale, withStale } from "./stale_tables.ts";
+
+/** Pause between two looks of a mirror's source at the catalog. A statement in the binlog causes a look at once. */
+const mysqlCatalogCheckMs = 5_000;
+/** The share of time that these looks may take. With slower ones, the pause is longer. */
+const mysqlCatalogCheckShare = 0.1;
+/** Pause between two looks for requests of `recopy`. */
+const mysqlRequestPollMs = 500;
 
 export type KnownTable = Admitted<CatalogTable>;
 

@@ -4,7 +4,10 @@ import { hasReached, type LogPlace, placeOf } from "../binlog/events.ts";
 import { GtidSet } from "../binlog/gtid_set.ts";
 import { binlogEndOf, executedOf } from "../changes/server_log.ts";
 import type { Connection } from "../connection.ts";
-import { mysqlCommitWaitSeconds, mysqlSnapshotPollMs } from "../limits.ts";
+
+/** Time of one wait for a commit that queries do not see yet, and the pause between two looks in MariaDB. Then the status says so. */
+const mysqlCommitWaitSeconds = 1;
+const mysqlSnapshotPollMs = 5;
 
 /**
  * Covers each commit that a query has seen until now. With `committing`, it also covers the commits in the

@@ -18,8 +18,10 @@ import type {
 } from "../../../connector/contract.ts";
 import { digest } from "../../../connector/digest.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
-import { mysqlRequestCharsMax } from "../limits.ts";
 import { type CopyState, withSeen } from "./copy_state.ts";
+
+/** Characters of the keys of one request. With more, the table is copied again. */
+const mysqlRequestCharsMax = 100_000;
 
 /** The stored forms. Later versions must read them. */
 const bellName = "requests", allName = "copy-all";

@@ -6,8 +6,10 @@ import { nameKey } from "../../../connector/names/table_patterns.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import { ChangeStream } from "../changes/change_stream.ts";
 import type { Connection } from "../connection.ts";
-import { mysqlWriteCounters } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
+
+/** Counters of writes that `verify` keeps. Rows that share one can count as busy. */
+const mysqlWriteCounters = 2 ** 20;
 
 const encoder = new TextEncoder();
 

@@ -7,7 +7,6 @@ import { isUtf8 } from "node:buffer";
 import { crc32 } from "node:zlib";
 import { sameRange } from "../../../base/same_bytes.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
-import { mysqlTableMapsMax } from "../limits.ts";
 import { Bytes, DamagedBinlog, rangeOf, UnknownInBinlog } from "./bytes.ts";
 import {
   type BinlogEvent,
@@ -21,6 +20,9 @@ import { readPresent, type RowOperation, Rows } from "./rows.ts";
 import { readTableMap, type TableMap } from "./table_map.ts";
 import { inflated } from "./values.ts";
 import { Words } from "./words.ts";
+
+/** Descriptions of tables that the decoder keeps. With more, it forgets all. */
+const mysqlTableMapsMax = 10_000;
 
 const noKeyChecksFlag = 2;
 const checksumBytes = 4;

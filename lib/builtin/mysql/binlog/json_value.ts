@@ -2,7 +2,6 @@
 import { Buffer } from "node:buffer";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { writeJsonString } from "../../../data/json_string.ts";
-import { mysqlJsonDepthMax } from "../limits.ts";
 import { Bytes, DamagedBinlog, UnknownInBinlog } from "./bytes.ts";
 import { decimalSize, Type } from "./table_map.ts";
 import {
@@ -11,6 +10,9 @@ import {
   writeDate,
   writeDecimal,
 } from "./value_text.ts";
+
+/** Levels of a JSON value. The server allows 100, so a deeper one is damaged. */
+const mysqlJsonDepthMax = 200;
 
 /** A value that is still binary. Containers have the types 0 to 3. */
 interface Stored {

@@ -6,11 +6,12 @@ import { Bytes } from "../binlog/bytes.ts";
 import { event } from "../binlog/decoder.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Connection } from "../connection.ts";
-import {
-  mysqlHeartbeatMs,
-  mysqlReadAheadBytes,
-  mysqlSilenceMs,
-} from "../limits.ts";
+
+/** Pause between two heartbeats of an idle server, and its silence after which a source reconnects. */
+const mysqlHeartbeatMs = 200;
+const mysqlSilenceMs = 30_000;
+/** Bytes of the binlog that are received and not yet read. With more, the source stops reading its socket. */
+const mysqlReadAheadBytes = 512 * 1024;
 
 /** A packet starts with three bytes of length and a number. One of this length has a sequel. */
 const headBytes = 4, fullPacket = 0xff_ffff;

@@ -23,7 +23,6 @@ import { Bytes, DamagedBinlog } from "../binlog/bytes.ts";
 import { writeJson } from "../binlog/json_value.ts";
 import { type Cells, hasChanged, type Rows, sqlNull } from "../binlog/rows.ts";
 import { ChangedValues, replaceZeroBytes } from "../changed_values.ts";
-import { mysqlEventBytes, mysqlEventRecords } from "../limits.ts";
 import { typeNames } from "../type_names.ts";
 import type { ChangeObserver } from "./observer.ts";
 import {
@@ -33,6 +32,10 @@ import {
   type StreamTable,
 } from "./stream_table.ts";
 import type { Transaction } from "./transactions.ts";
+
+/** Records and payload bytes that a source yields at a time. More go into its next event. */
+const mysqlEventRecords = 2_500;
+const mysqlEventBytes = 1024 * 1024;
 
 const gtidName = viewOf(metadataName("mysql.gtid"));
 const letterN = 110;

@@ -8,8 +8,10 @@ import { alterationOf } from "../binlog/alteration.ts";
 import { definedBy } from "../binlog/statement.ts";
 import { name, type Words } from "../binlog/words.ts";
 import type { Connection } from "../connection.ts";
-import { mysqlDeclaredTypesMax } from "../limits.ts";
 import { schemasOf, type Selection } from "./selection.ts";
+
+/** Columns of MariaDB whose types a source remembers. With more, it forgets the oldest. */
+const mysqlDeclaredTypesMax = 4_096;
 
 /** Its text lists the entries of `#types`, the oldest first. Later versions must read it. */
 const memoryName = "declared-types";

@@ -3,7 +3,9 @@
  * Judges the settings of a server, and says how to change them while its application runs. The administrator that a
  * provider gives out can set no global variable.
  */
-import { mysqlRetentionHoursMin } from "../limits.ts";
+
+/** `apply` warns if the server keeps its binlog for fewer hours. */
+const mysqlRetentionHoursMin = 24;
 
 export interface Server {
   readonly isMariaDb: boolean;

@@ -22,8 +22,11 @@ import {
 import { MirrorReader } from "../backfill/reader.ts";
 import { mirrorsRule, pipelineName } from "../backfill/rules.ts";
 import { serverFault } from "../faults.ts";
-import { mysqlKeptLookMs, mysqlProgressMs } from "../limits.ts";
+import { mysqlProgressMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
+
+/** Pause between two looks of `apply` for the start of a new source. */
+const mysqlKeptLookMs = 50;
 
 export const driver: SourceDriver<SourceOptions> = {
   async check(options, stage) {

@@ -1,9 +1,11 @@
 /** Counts the changes that a binlog has beyond a cursor. The lag also counts the transactions of other tables. */
 import type { StageContext } from "../../../connector/contract.ts";
 import type { Unread } from "../../../connector/input.ts";
-import { mysqlUnreadMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { ChangeStream } from "./change_stream.ts";
+
+/** The time for which the binlog is read to count the changes that an edit skips. */
+const mysqlUnreadMs = 2_500;
 
 /** Undefined if the binlog has a gap, or is too long for the time. */
 export async function unreadChanges(

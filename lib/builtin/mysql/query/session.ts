@@ -27,7 +27,6 @@ import {
   serverOf,
   tooManyConnections,
 } from "../faults.ts";
-import { mysqlBlockRowsMin, mysqlQueryHeldMs } from "../limits.ts";
 import { loginPlanOf } from "../login_plan.ts";
 import { placeOf } from "../server_options.ts";
 import { readDefinitions } from "./definitions.ts";
@@ -42,6 +41,11 @@ import {
 } from "./result_columns.ts";
 import { lineColumnOf, writeLine } from "./result_lines.ts";
 import { listTables, type OpenTable, openTables } from "./tables.ts";
+
+/** Time for which a source reads nothing of a query. Then the server ends it, and the source resumes. */
+const mysqlQueryHeldMs = 300_000;
+/** Rows of a table that a snapshot sends as records. The rest goes as blocks, if the sink takes them. */
+const mysqlBlockRowsMin = 500;
 
 type Options = QuerySourceOptions & QueryOptions;
 type Warn = (message: string, column: string) => void;

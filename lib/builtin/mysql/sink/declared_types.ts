@@ -13,11 +13,16 @@ import type { PlannedTable } from "../../../sql/definitions/plan.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import type { Catalog } from "../../../sql/table.ts";
 import { type Connection, quoted } from "../connection.ts";
-import { mysqlCharMax, mysqlKeyChars, mysqlVarcharMax } from "../limits.ts";
+import { mysqlKeyChars } from "../limits.ts";
 import { mysqlFamily } from "../type_names.ts";
 import { commentOf, sqlTypeOf } from "./column_types.ts";
 import { stringOf } from "./literals.ts";
 import { definitionIn, type MySqlColumn } from "./table.ts";
+
+/** Length of a copied `varchar`. A longer one becomes `longtext`, because a row has room for only 16,383 characters. */
+const mysqlVarcharMax = 2_000;
+/** The characters of a CHAR column, by a rule of the server. */
+const mysqlCharMax = 255;
 
 export async function declaredTypes(
   connection: Connection,

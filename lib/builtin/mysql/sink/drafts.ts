@@ -32,7 +32,6 @@ import {
   serverOf,
   wordsOf,
 } from "../faults.ts";
-import { mysqlDraftBeatMs, mysqlDraftIdleMs } from "../limits.ts";
 import { strictSettings } from "../pool.ts";
 import { CreatedTable } from "./created_table.ts";
 import { followSource } from "./declared_types.ts";
@@ -52,6 +51,10 @@ import {
   untype,
 } from "./renames.ts";
 import { definitionIn, nameOf, readCatalog } from "./table.ts";
+
+/** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */
+const mysqlDraftIdleMs = 60_000;
+const mysqlDraftBeatMs = 2_000;
 
 export const drafts: Drafts<SinkOptions> = {
   withRows: (tables) =>

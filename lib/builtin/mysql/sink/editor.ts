@@ -31,13 +31,16 @@ import {
 import { type Connection, quoted } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import { isServerError, isTemporary, serverFault, wordsOf } from "../faults.ts";
-import { mysqlSetupTimeoutMs, mysqlTableCommentChars } from "../limits.ts";
+import { mysqlSetupTimeoutMs } from "../limits.ts";
 import { type Column, type Definition, definitionOf } from "../shown_table.ts";
 import { chosenIn, columnType, commentOf, sqlTypeOf } from "./column_types.ts";
 import { declaredTypes, exactText, typeAtStart } from "./declared_types.ts";
 import { stringOf } from "./literals.ts";
 import { placeOf, referringTables } from "./renames.ts";
 import { definitionIn, versionOf } from "./table.ts";
+
+/** Length of the comment of a table. If the inventory of a copied table does not fit, the table gets none. */
+const mysqlTableCommentChars = 2_048;
 
 /** `version` is the CREATE statement. */
 type Shown = Definition & { readonly sql: string; readonly version: string };

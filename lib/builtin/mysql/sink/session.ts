@@ -20,14 +20,13 @@ import {
   unclearFault,
   wordsOf,
 } from "../faults.ts";
-import {
-  mysqlLockTimeoutMs,
-  mysqlScriptChars,
-  mysqlSharedIdleMs,
-} from "../limits.ts";
+import { mysqlLockTimeoutMs, mysqlScriptChars } from "../limits.ts";
 import { CreatedTable } from "./created_table.ts";
 import { statementsOf } from "./statements.ts";
 import { type MySqlColumn, versionIn, versionOf } from "./table.ts";
+
+/** In a cluster, the server ends a sink's transaction after this idle time. */
+const mysqlSharedIdleMs = 5_000;
 
 export class TableSession {
   readonly keeper: TableKeeper<MySqlColumn>;

@@ -37,11 +37,7 @@ import {
 } from "../../../connector/names/table_patterns.ts";
 import type { Relation } from "../wire/pgoutput.ts";
 import type { SourceOptions } from "../definition.ts";
-import {
-  postgresCatalogCheckMs,
-  postgresLockTimeoutMs,
-  postgresTablesCheckShare,
-} from "../limits.ts";
+import { postgresLockTimeoutMs, postgresTablesCheckShare } from "../limits.ts";
 import { jsonParameter } from "../changes/catalog_query.ts";
 import { mirrorText } from "../changes/settings.ts";
 import { type TableRules, tableRules } from "./catalog_rules.ts";
@@ -62,6 +58,9 @@ import type { CopyState } from "./copy_state.ts";
 import { sumOf } from "./layouts.ts";
 import { type MarkedColumn, nameSum } from "./table_marks.ts";
 import { type Snapshot, snapshotOf } from "./visibility.ts";
+
+/** Pause between two looks at the catalog. A new column or table is noticed within this time. */
+const postgresCatalogCheckMs = 2_000;
 
 export interface KnownTable extends CatalogTable {
   readonly columns: readonly (CatalogColumn & MarkedColumn)[];

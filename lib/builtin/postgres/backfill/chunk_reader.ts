@@ -15,21 +15,24 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
 import { ChunkSizes } from "../../../mirror/backfill/chunk_sizes.ts";
 import type { Key, Running } from "../../../mirror/backfill/progress.ts";
-import { chunkBytesMax, stepChunksMax } from "../../../mirror/limits.ts";
+import { chunkBytesMax } from "../../../mirror/limits.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Settings } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { FurtherConnections } from "../further_connections.ts";
-import {
-  postgresChunkLockTimeoutMs,
-  postgresOmittedIdleMs,
-} from "../limits.ts";
 import { loginPlanOf } from "../login/login_plan.ts";
 import { literal } from "../mirror/sql_names.ts";
 import { columnOf } from "../wire/pgoutput.ts";
 import type { CatalogTable } from "./catalog_tables.ts";
 import { Chunk, keyOf } from "./chunk.ts";
 import { type Answer, RowConnection } from "./row_connection.ts";
+
+/** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
+const postgresChunkLockTimeoutMs = 100;
+/** The connection for omitted values closes after this time without a query. */
+const postgresOmittedIdleMs = 30_000;
+/** The neighbouring chunks of one step, at their full size. With more connections, each chunk is smaller. */
+const stepChunksMax = 4;
 
 const planning = {
   lock_timeout: `${postgresChunkLockTimeoutMs}`,

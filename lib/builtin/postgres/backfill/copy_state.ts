@@ -8,7 +8,6 @@ import {
   keeping,
   progressOf,
 } from "../../../mirror/backfill/progress.ts";
-import { postgresDetailedTablesMax } from "../limits.ts";
 import {
   hasOnlyGrown,
   type MigrationRules,
@@ -18,6 +17,9 @@ import {
   seenOf,
   type TableMarks,
 } from "./table_marks.ts";
+
+/** Tables and partitions whose columns fit into a cursor. With more, each migration costs a copy of its table. */
+const postgresDetailedTablesMax = 5_000;
 
 export interface CopyState extends CopyProgress<Seen> {
   /** Since when notices have details: since the copy began, or since a later read. A stored cursor can lack it. */

@@ -31,7 +31,7 @@ import {
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { slotDistance } from "../changes/lag.ts";
-import { postgresCommitWaitMs, postgresStatusMs } from "../limits.ts";
+import { postgresStatusMs } from "../limits.ts";
 import { connectionsOf } from "../pool.ts";
 import type { Position } from "../changes/position.ts";
 import type { WalStream } from "../wire/wal_stream.ts";
@@ -45,6 +45,9 @@ import { MirrorValues } from "./mirror_values.ts";
 import { OmittedValues } from "../changes/omitted_values.ts";
 import { StreamTables } from "./stream_tables.ts";
 import { hasLostPartition } from "./table_marks.ts";
+
+/** The source of a mirror waits this long for the rest of a transaction. Then it yields the changes that it has. */
+const postgresCommitWaitMs = 10;
 
 export interface Stream {
   readonly wal: WalStream;

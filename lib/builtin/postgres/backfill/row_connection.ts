@@ -9,10 +9,13 @@ import { PacedSocket } from "../../../connector/connection/paced_socket.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { leavesRoomSql } from "../further_connections.ts";
-import { postgresLineBytesMax, postgresSmallReadBytes } from "../limits.ts";
+import { postgresSmallReadBytes } from "../limits.ts";
 import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { parseOf, requestOf } from "../wire/request.ts";
 import type { Rows } from "./chunk.ts";
+
+/** Bytes of a row of a chunk. After a larger one, the next chunk is read as records on one connection, which needs less memory. */
+const postgresLineBytesMax = 256 * 1024;
 
 export interface Answer extends Rows {
   readonly bytes: number;

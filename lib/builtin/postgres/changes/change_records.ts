@@ -16,7 +16,6 @@ import type {
 } from "../../../connector/contract.ts";
 import { keyUpdateFields } from "../../../connector/source/key_updates.ts";
 import { sourceKey } from "../../../connector/source/source_key.ts";
-import { postgresEventBytes, postgresEventRecords } from "../limits.ts";
 import { hasValues, PartitionIdentities } from "./partition_identities.ts";
 import {
   type Column,
@@ -44,6 +43,10 @@ import {
   writePosition,
 } from "./position.ts";
 import { writeRow } from "./row_json.ts";
+
+/** Records and payload bytes that a source yields at a time. More go into its next event. */
+const postgresEventRecords = 2_500;
+const postgresEventBytes = 1024 * 1024;
 
 /** The letters that start messages and their parts. */
 const tag = {

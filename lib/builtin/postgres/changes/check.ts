@@ -11,10 +11,12 @@ import { listed } from "../../../mirror/name_list.ts";
 import { checkCopy } from "../backfill/copy_check.ts";
 import { databaseIdOf, misfit, type Sql, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import { postgresCheckSearchMs } from "../limits.ts";
 import { byIndex, jsonParameter } from "./catalog_query.ts";
 import type { PublicationPlan } from "./publication.ts";
 import { inspect, type Inspection } from "./slot.ts";
+
+/** Time for which `apply` looks for rows that break checks. Then it warns of each check that it has not cleared. */
+const postgresCheckSearchMs = 2_000;
 
 interface Server {
   readonly mayCreate: boolean;

@@ -5,9 +5,11 @@ import type { StageName } from "../../../connector/contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { type Sql, textParameter, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import { postgresKeptLookMs } from "../limits.ts";
 import { lockTimeoutSql, planPublication } from "./publication.ts";
 import { inspect } from "./slot.ts";
+
+/** Pause between two looks of `apply` for the slot of a new source. */
+const postgresKeptLookMs = 50;
 
 /** Only waits: the running source creates the slot, on whichever router it runs. */
 export function awaitKept(

@@ -9,18 +9,18 @@ import type { StageContext } from "../../../connector/contract.ts";
 import { BatchBuilder } from "../../../data/batch_builder.ts";
 import type { BatchParts } from "../../../mirror/backfill/mirror_read.ts";
 import { chunkBytes, chunkEventBytes } from "../../../mirror/limits.ts";
-import {
-  postgresOmittedKeysMax,
-  postgresOmittedWaitMs,
-  postgresStatusMs,
-  postgresWriterPollMs,
-} from "../limits.ts";
+import { postgresStatusMs, postgresWriterPollMs } from "../limits.ts";
 import { lacksValues, type Tuple } from "../wire/pgoutput.ts";
 import {
   type PartialUpdate,
   PartialUpdates,
   type UpdatedTable,
 } from "./partial_updates.ts";
+
+/** Keys of one query for the values that updates have omitted. More go into the next. */
+const postgresOmittedKeysMax = 1_000;
+/** Changes wait this long for the values that updates have omitted. With `existing_rows`, they then pass, and their rows are copied later. */
+const postgresOmittedWaitMs = 10_000;
 
 /** For the first of some updates. An update without a payload stays as it is. */
 type Payloads = readonly (Uint8Array | undefined)[];

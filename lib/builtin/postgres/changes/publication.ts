@@ -11,7 +11,7 @@ import {
 import { identifier } from "../../../sql/clauses.ts";
 import { misfit, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import { postgresLockTimeoutMs, postgresWarningsMax } from "../limits.ts";
+import { postgresLockTimeoutMs } from "../limits.ts";
 import { jsonParameter } from "./catalog_query.ts";
 import {
   copyObstacle,
@@ -23,6 +23,9 @@ import {
   unloggedPartitions,
   writeHazard,
 } from "./source_tables.ts";
+
+/** Warnings about the tables of a source. More are only counted. */
+const postgresWarningsMax = 20;
 
 /**
  * Marks the publications that a source has created. It changes and drops no others. Servers have

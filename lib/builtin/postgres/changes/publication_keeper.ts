@@ -18,18 +18,18 @@ import type { ReadGap, StageMemory } from "../../../connector/contract.ts";
 import { listed } from "../../../mirror/name_list.ts";
 import { serverFault, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import {
-  postgresNoteCharsMax,
-  postgresSetupTimeoutMs,
-  postgresTablesCheckMs,
-  postgresTablesCheckShare,
-} from "../limits.ts";
+import { postgresSetupTimeoutMs, postgresTablesCheckShare } from "../limits.ts";
 import type { PooledClient } from "../pool.ts";
 import {
   lockTimeoutSql,
   planPublication,
   type PublicationPlan,
 } from "./publication.ts";
+
+/** Pause between two checks of a source's tables. A new table misses the changes of this time. */
+const postgresTablesCheckMs = 5_000;
+/** The stored list of a publication's tables, which must fit a checkpoint. A longer one is not stored, with a warning. */
+const postgresNoteCharsMax = 300_000;
 
 /** The last check of a user's publication, as the cluster stores it. Later versions must read this form. */
 interface Seen {

@@ -1,5 +1,7 @@
 /** The settings of the sessions in which a source reads. */
-import { postgresSenderTimeoutMs } from "../limits.ts";
+
+/** Silence of a source, unless the URL has `wal_sender_timeout`. Then the server frees the slot for another router. */
+const postgresSenderTimeoutMs = 6_000;
 
 /** The text of values must not depend on the settings of the server. */
 export const valueText = {

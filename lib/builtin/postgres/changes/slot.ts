@@ -7,11 +7,7 @@ import type { StageContext, StageName } from "../../../connector/contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { misfit, type Sql, textParameter, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions, unusedSlotAdvice } from "../definition.ts";
-import {
-  postgresSlotLookMs,
-  postgresSlotWaitMs,
-  postgresStatementTimeoutMs,
-} from "../limits.ts";
+import { postgresStatementTimeoutMs } from "../limits.ts";
 import { lsnOf } from "./position.ts";
 import {
   planPublication,
@@ -25,6 +21,10 @@ import {
   refuseOtherOwner,
   releaseSlot,
 } from "./slot_owner.ts";
+
+/** Time for which a starting source waits until its slot is free, and the pause between two looks. Then it tries again later. */
+const postgresSlotWaitMs = 3_000;
+const postgresSlotLookMs = 200;
 
 export interface Inspection {
   readonly slot: Slot | undefined;

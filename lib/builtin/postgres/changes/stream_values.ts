@@ -12,11 +12,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import { snapshotOf } from "../backfill/visibility.ts";
 import { connect, disconnect, serverOf, type Sql } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import {
-  postgresLockTimeoutMs,
-  postgresOmittedUnionMax,
-  postgresSilenceMs,
-} from "../limits.ts";
+import { postgresLockTimeoutMs, postgresSilenceMs } from "../limits.ts";
 import { literal } from "../mirror/sql_names.ts";
 import {
   lacksValues,
@@ -37,6 +33,9 @@ import type {
   UpdatedTable,
 } from "./partial_updates.ts";
 import { valueText } from "./settings.ts";
+
+/** Keys of one query for omitted values without `existing_rows`, when each key has a statement of its own in a union. */
+const postgresOmittedUnionMax = 100;
 
 interface Table extends UpdatedTable {
   readonly relation: Relation;

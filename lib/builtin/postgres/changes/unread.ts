@@ -4,7 +4,10 @@ import type { Unread } from "../../../connector/input.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { textParameter, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import { postgresPeekMessages, postgresPeekTimeoutMs } from "../limits.ts";
+
+/** The messages of a slot that are decoded to count its unread changes, and the time for that. */
+const postgresPeekMessages = 10_000;
+const postgresPeekTimeoutMs = 4_000;
 
 /** Undefined if the first messages of the slot do not answer that. */
 export function unreadChanges(

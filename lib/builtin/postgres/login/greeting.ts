@@ -18,7 +18,6 @@ import {
   tlsAdvice,
 } from "../../../connector/login/public_address.ts";
 import type { ServerOptions } from "../definition.ts";
-import { postgresGreetingBytesMax } from "../limits.ts";
 import { errorOf } from "../wire/frames.ts";
 import {
   type LoginPlan,
@@ -26,6 +25,9 @@ import {
   type Server,
 } from "./login_plan.ts";
 import { tlsSettings } from "./tls_settings.ts";
+
+/** Bytes of the server's first message. A longer one is not from PostgreSQL. */
+const postgresGreetingBytesMax = 30_000;
 
 export interface Transport {
   open(server: Server, plan: LoginPlan, signal: AbortSignal): Promise<Dialled>;

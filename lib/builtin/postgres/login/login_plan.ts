@@ -5,9 +5,13 @@ import { thisSystem } from "../../../base/platform.ts";
 import type { System } from "../../../base/systems.ts";
 import { connectionIdleMs } from "../../../connector/connection/limits.ts";
 import { UrlFault } from "../../../connector/login/url_fault.ts";
-import { postgresConnectTimeoutMs, postgresKeepAliveMs } from "../limits.ts";
 import { type Parameters, sorted } from "./parameters.ts";
 import { parametersOf, withSpacedLogin } from "./url.ts";
+
+/** Time for a host to accept a connection, unless the URL has `connect_timeout`. Then it counts as unavailable. */
+const postgresConnectTimeoutMs = 5_000;
+/** Silence after which TCP probes the server, unless the URL has `keepalives_idle`. */
+const postgresKeepAliveMs = 60_000;
 
 export interface LoginPlan {
   readonly known: Parameters["known"];

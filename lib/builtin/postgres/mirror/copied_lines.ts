@@ -15,15 +15,15 @@ import { partsOf } from "../../../sql/block_writes.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { FurtherConnections, leavesRoomSql } from "../further_connections.ts";
-import {
-  postgresCopyPauseBatches,
-  postgresMirrorPartBytesMin,
-} from "../limits.ts";
+import { postgresCopyPauseBatches } from "../limits.ts";
 import { connectionsOf } from "../pool.ts";
 import { isRefusal } from "./alteration.ts";
 import type { Ledger } from "./ledger.ts";
 import type { TableStatements } from "./table_statements.ts";
 import { uniqueViolation } from "./transactions.ts";
+
+/** Bytes of lines for which a mirror uses one more connection to its target. */
+const postgresMirrorPartBytesMin = 256 * 1024;
 
 const deadlock = "40P01";
 

@@ -16,7 +16,6 @@ import { idOf } from "../../../mirror/migrations/descriptions.ts";
 import { tableLabel, tableStop } from "../../../mirror/stops.ts";
 import type { TableCopy, TableWriter } from "../../../mirror/target.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { postgresSmallTableBytes } from "../limits.ts";
 import type { Alteration } from "./alteration.ts";
 import { addCascade } from "./cascades.ts";
 import { convertingReader } from "./converted_rows.ts";
@@ -45,6 +44,9 @@ import {
   type TargetColumn,
 } from "./target_table.ts";
 import { usableTable } from "./usable_names.ts";
+
+/** Size of a table at a mirror's target up to which the start and the end of its copy share a transaction. */
+const postgresSmallTableBytes = 1024 * 1024;
 
 export class PostgresCopy implements TableCopy {
   readonly #target: PostgresTarget;

@@ -17,7 +17,6 @@ import {
   postgresCopyPauseBatches,
   postgresCopyRowsMin,
   postgresKeptBytesMax,
-  postgresSharedNoticesMax,
   postgresSinkCopyBytesMin,
   postgresSinkCopyRowsMin,
 } from "../limits.ts";
@@ -34,6 +33,9 @@ import {
 } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
 import { readTarget } from "./target_table.ts";
+
+/** Notices that share a transaction of a mirror. Each takes a few of the server's locks. More go into the next. */
+const postgresSharedNoticesMax = 300;
 
 /** The server has refused a transaction. The cursor is back at its first change. */
 class Refused extends Error {}

@@ -9,9 +9,12 @@
  * close. If 10 rows of part 4 were taken, A skips its results of 5 and 8, and reads 4 with `offset 10`, 5, 6 and so on.
  */
 import { systemScheduler } from "../../../base/scheduler.ts";
-import { postgresRangesAhead, postgresSinkStallMs } from "../limits.ts";
+import { postgresRangesAhead } from "../limits.ts";
 import type { ResultStream, RowTaker } from "./result_stream.ts";
 import type { Part } from "./table_parts.ts";
+
+/** Time for which the sink of a snapshot may take nothing. Then the further connections close for a while. */
+const postgresSinkStallMs = 3_000;
 
 /** A connection, and its way into the snapshot. */
 export type Joiner = () => readonly [ResultStream, joined: Promise<unknown>];

@@ -8,13 +8,12 @@ import { pause } from "../../../base/pause.ts";
 import { PacedSocket } from "../../../connector/connection/paced_socket.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import {
-  postgresRangePauseMs,
-  postgresReadAheadBytes,
-  postgresSmallReadBytes,
-} from "../limits.ts";
+import { postgresReadAheadBytes, postgresSmallReadBytes } from "../limits.ts";
 import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { requestOf } from "../wire/request.ts";
+
+/** Pause of a connection that reads ranges, after a small read of its socket. */
+const postgresRangePauseMs = 2;
 
 export interface ResultColumn {
   readonly name: string;

@@ -5,12 +5,7 @@ import type { QueryOptions } from "../../../sql/query/options.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import type { ServerOptions } from "../definition.ts";
-import {
-  postgresBlockTableBytes,
-  postgresLockTimeoutMs,
-  postgresRangeAheadBytes,
-  postgresSharedSnapshotBytes,
-} from "../limits.ts";
+import { postgresLockTimeoutMs } from "../limits.ts";
 import { connectionsOf } from "../pool.ts";
 import { type Joiner, PartReader } from "./part_reader.ts";
 import { type Change, ResultRows, typeNamesOf } from "./result_rows.ts";
@@ -27,6 +22,13 @@ import {
 import type { PostgresTable } from "./tables.ts";
 import { nextRow, rowsOf, setUp } from "./transaction.ts";
 import { watchSilence } from "./watch.ts";
+
+/** Size of a table from which a snapshot sends it as blocks. Smaller tables share events of records. */
+const postgresBlockTableBytes = 128 * 1024;
+/** Size of the large tables of a snapshot from which it uses further connections. For less, a login costs too much. */
+const postgresSharedSnapshotBytes = 8 * 1024 * 1024;
+/** Bytes of ranges that a connection has received before their turn. With more, it stops reading its socket. */
+const postgresRangeAheadBytes = 2 * 1024 * 1024;
 
 type Table = PostgresTable & ChosenTable;
 

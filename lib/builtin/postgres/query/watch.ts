@@ -3,8 +3,12 @@ import postgres from "postgres";
 import { pause } from "../../../base/pause.ts";
 import { withDatabase } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { postgresQueryLookMs, postgresQuerySilenceMs } from "../limits.ts";
 import type { ResultStream } from "./result_stream.ts";
+
+/** Pause between two looks at a query. A standby's replay may be late by this time more than it allows. Then a held query ends. */
+const postgresQueryLookMs = 2_000;
+/** Silence of a query. Then the source reconnects, unless the server confirms that the query runs. */
+const postgresQuerySilenceMs = 30_000;
 
 /**
  * True if another session waits for the server's process `pid`. A process that waits for its client handles no

@@ -9,8 +9,10 @@
  */
 import type { Block } from "../../../data/block.ts";
 import { bufferOf } from "../../../connector/connection/node_buffer.ts";
-import { postgresArrayCellBytesMax } from "../limits.ts";
 import type { PostgresColumn } from "./table.ts";
+
+/** Bytes of an array that the sink checks in a block. With a larger one, the block goes as records. */
+const postgresArrayCellBytesMax = 256 * 1024;
 
 type Column = Pick<PostgresColumn, "isArray" | "output">;
 

@@ -15,7 +15,9 @@ import {
 } from "../../../sql/spelling.ts";
 import type { ChosenType } from "../../../sql/table.ts";
 import type { TableChange, Widening } from "../../../sql/table_change.ts";
-import { postgresRowBytesMax } from "../limits.ts";
+
+/** Bytes of the values of a row in a page. If a row could need more, `create` chooses smaller types. */
+const postgresRowBytesMax = 8_000;
 
 export function columnType(type: DataType): DataType {
   return type.kind === "null" ? type : typeNamed(nameOfType(type));

@@ -33,17 +33,18 @@ import {
   type Sql,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import {
-  postgresAloneSteps,
-  postgresPartBytesMin,
-  postgresPartLockTimeoutMs,
-} from "../limits.ts";
 import { connectionsOf, type PooledClient } from "../pool.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import { linesFor } from "./array_cells.ts";
 import { moveSequences, movesForLines } from "./sequences.ts";
 import type { Column, PostgresColumn } from "./table.ts";
 import { openingOf, versionOf } from "./transaction.ts";
+
+/** Bytes of lines for each connection of a sink. Fewer lines use fewer connections. */
+export const postgresPartBytesMin = 512 * 1024;
+/** Time for which one of several connections waits for a lock, which another of them may have. Then one connection writes the next steps. */
+const postgresPartLockTimeoutMs = 250;
+const postgresAloneSteps = 4;
 
 type Part = readonly Block[];
 

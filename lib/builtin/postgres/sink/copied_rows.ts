@@ -11,12 +11,14 @@ import type { Sql } from "../database.ts";
 import {
   postgresCopyPieceBytes,
   postgresCopyRowsMin,
-  postgresCopySliceRows as sliceRows,
   postgresSinkCopyBytesMin,
   postgresSinkCopyRowsMin,
 } from "../limits.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import type { Column, Rows } from "./table.ts";
+
+/** Records that a sink reads at a time for COPY. The server stores them while the sink reads the next ones. */
+const sliceRows = 1_000;
 
 const tab = 9, lineFeed = 10;
 

@@ -3,16 +3,15 @@ import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { CommitCall, TablePart } from "../../../sql/shared_connections.ts";
 import { TableChanged } from "../../../sql/table_keeper.ts";
 import { type Queries, type Sql, textParameter } from "../database.ts";
-import {
-  postgresKeptBytesMax,
-  postgresLockTimeoutMs,
-  postgresSharedIdleMs,
-} from "../limits.ts";
+import { postgresKeptBytesMax, postgresLockTimeoutMs } from "../limits.ts";
 import type { BatchCopy } from "./copied_rows.ts";
 import { argumentOf, insertOf, type Parameter } from "./inserts.ts";
 import { parametersOf } from "./parameters.ts";
 import { drawsIds, moveSequences, movesOf } from "./sequences.ts";
 import { type PostgresColumn, type Table, versionSql } from "./table.ts";
+
+/** In a cluster, the server ends a sink's transaction after this idle time. The next owner of a paused router's records waits no longer. */
+const postgresSharedIdleMs = 5_000;
 
 type Query = ReturnType<Sql["unsafe"]>;
 

@@ -31,16 +31,18 @@ import {
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { conversionOf } from "./inserts.ts";
-import {
-  postgresCopyPauseBatches,
-  postgresNewRowsMin,
-  postgresPlainInsertRowsMin,
-  postgresSetupTimeoutMs,
-} from "../limits.ts";
+import { postgresCopyPauseBatches, postgresSetupTimeoutMs } from "../limits.ts";
 import { connectionsOf, joinDatabase, type PooledClient } from "../pool.ts";
 import { checkSink, checkTable, keeperOf } from "./check.ts";
 import type { PostgresColumn, Rows } from "./table.ts";
 import { commit, queriesOf, versionOf } from "./transaction.ts";
+
+/**
+ * After this many rows without a conflict, a sink omits ON CONFLICT DO NOTHING for batches of at least
+ * this size. If such a batch fails, it is written again with the clause, and the first number doubles.
+ */
+export const postgresNewRowsMin = 20_000;
+const postgresPlainInsertRowsMin = 100;
 
 export const driver: SinkDriver<SinkOptions> = {
   check: (options, stage) =>

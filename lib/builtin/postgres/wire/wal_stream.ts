@@ -12,19 +12,23 @@ import type { PacedSocket } from "../../../connector/connection/paced_socket.ts"
 import type { ReadEvent } from "../../../connector/contract.ts";
 import { type Hold, leftBlocked } from "../../../connector/source/held.ts";
 import {
-  postgresBusyChanges,
-  postgresBusyWindowMs,
-  postgresFloodChanges,
-  postgresGatherMs,
   postgresLeaveMs,
   postgresReadPauseMs,
   postgresSilenceMs,
   postgresSmallReadBytes,
   postgresStatusMs,
-  postgresThreadSleepMs,
 } from "../limits.ts";
 import { errorOf, frame, frameOf, FrameReader } from "./frames.ts";
 import { epochMicros } from "./pgoutput.ts";
+
+/** With this many changes in about this time, a source is busy. Below it, no change waits. */
+const postgresBusyChanges = 250;
+const postgresBusyWindowMs = 100;
+/** Time for which a busy source collects changes. Then it yields them. */
+const postgresGatherMs = 25;
+/** With this many changes in `postgresBusyWindowMs`, a busy source's pause is a short sleep of the whole thread. */
+const postgresFloodChanges = 800;
+const postgresThreadSleepMs = 2;
 
 /** Gets the message that starts at `at`. Returns false if it has no room for another message. */
 export type WalVisitor = (view: DataView, at: number) => boolean;

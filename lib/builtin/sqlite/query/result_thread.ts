@@ -5,8 +5,10 @@
 import { MessageChannel, Worker } from "node:worker_threads";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { threadUrl } from "../../../base/thread_url.ts";
-import { sqliteThreadYoungMib } from "../limits.ts";
 import type { Answer, Call, Result, ThreadData } from "./result.ts";
+
+/** The young generation of a query's thread. With more garbage, it is collected. */
+const sqliteThreadYoungMib = 3;
 
 export class ResultThread {
   /** True if the thread takes no further call. */

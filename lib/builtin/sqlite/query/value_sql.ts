@@ -4,7 +4,9 @@ import { joined } from "../../../table/widening.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { LooseType } from "../../../sql/query/dialect.ts";
 import { plainBlobStart } from "../blob_mark.ts";
-import { sqliteArgumentsMax } from "../limits.ts";
+
+/** Arguments of an SQL function. More go into nested calls. */
+const sqliteArgumentsMax = 100;
 
 /** The name of `realJson` in SQL. SQLite's own text of a real has too few digits, or too many. */
 export const realFunction = "conveyor_real";

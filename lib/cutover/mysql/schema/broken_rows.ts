@@ -6,9 +6,11 @@ import { isDate } from "../../../builtin/mysql/changed_values.ts";
 import type { Obstacle } from "../../move.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { type Connection, quoted } from "../../../builtin/mysql/connection.ts";
-import { mysqlBrokenRowsMax } from "../../../builtin/mysql/limits.ts";
 import { columnsOf } from "./key_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
+
+/** Rows that `cutover` names for each constraint that they break. */
+const mysqlBrokenRowsMax = 10;
 
 /** `clauses` follow FROM, and select the rows `c` of `table` that break the constraint `object`. */
 interface Search {

@@ -7,7 +7,6 @@ import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Fitness, MoveSettings, Obstacle } from "../../move.ts";
 import type { TargetSide, Transaction } from "../target_side.ts";
-import { cutoverGiftsMax } from "../limits.ts";
 import { failures } from "../trials.ts";
 import { additionWarnings } from "./additions.ts";
 import { nameFindings } from "./names.ts";
@@ -21,6 +20,9 @@ import {
 } from "./sequences.ts";
 import { readSight, serverPathSql } from "./sight.ts";
 import { type Filled, judged, type Scene, type Sight } from "./types.ts";
+
+/** Objects that one transaction gives the application, because each keeps its locks. More take further transactions. */
+const cutoverGiftsMax = 100;
 
 /** What a move knows about its application. */
 export interface Known {

@@ -8,7 +8,9 @@
  *   20 s    All places are used again, as the limit may have risen.
  */
 import { quotaFillMs } from "../../../records/flow/scheduling/quota/limits.ts";
-import { openLimitPauses } from "../limits.ts";
+
+/** A function keeps to a server's limit of open requests for so many times its `Retry-After`. Then it tries more. */
+const openLimitPauses = 20;
 
 interface Count {
   readonly open: number;

@@ -12,14 +12,14 @@
 import { systemClock } from "../../../base/clock.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import type { CallOrder, Steering } from "../../network_protocol.ts";
-import {
-  functionAskMs,
-  functionBatchMsMax,
-  functionKeptBytesMax,
-  resentRecordsPerMs,
-} from "../limits.ts";
+import { functionBatchMsMax, functionKeptBytesMax } from "../limits.ts";
 import { type Job, sizeOf } from "./jobs.ts";
 import type { RecordPool } from "./record_pool.ts";
+
+/** Time between two questions of a function with `hosts` to the router, during a call. */
+const functionAskMs = 50;
+/** A call that asks for more records gets its own again. So a large call asks later, to send at most so many. */
+const resentRecordsPerMs = 20;
 
 export interface Call {
   readonly jobs: readonly Job[];

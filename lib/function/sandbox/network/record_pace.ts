@@ -1,11 +1,12 @@
 // Pure: no I/O, no clock, no randomness.
 /** Spaces the records of a function whose server answers 429, as a stage spaces its calls under a quota. */
 import { Quota } from "../../../records/flow/scheduling/quota/quota.ts";
-import {
-  freeRefusalShare,
-  freeRefusalsMax,
-  owedRefusalsMax,
-} from "../limits.ts";
+
+/** Answers with status 429, for each record that passes, up to which records get no pace. */
+const freeRefusalShare = 0.15;
+/** How many such answers a function can save up, and how many it makes up for by a pace. */
+const freeRefusalsMax = 4;
+const owedRefusalsMax = 16;
 
 export class RecordPace {
   /** Undefined until a record is refused. */

@@ -3,16 +3,17 @@
  * After that, each takes one or two bytes. Fields that change with every call are not stored in the
  * table, because they would replace the others.
  */
-import {
-  headerBlockBytesKept,
-  headerTableBytes,
-  indexedHeaderBytesMax,
-} from "../../limits.ts";
+import { headerTableBytes } from "../../limits.ts";
 import { requestIdKey } from "../../../base/metadata_keys.ts";
 import { DynamicTable } from "./dynamic_table.ts";
 import { huffmanBytes, writeHuffman } from "./huffman.ts";
 import { writeLatin1 } from "./latin1.ts";
 import { staticNames, staticValues } from "./static_table.ts";
+
+/** Longer header values do not enter the table, where they would replace many short ones. */
+const indexedHeaderBytesMax = 512;
+/** Buffer of a connection for header blocks. A larger block gets its own buffer. */
+const headerBlockBytesKept = 2 * 1024;
 
 /** Names of fields whose values change with almost every call. */
 const changing: ReadonlySet<string> = new Set([

@@ -1,7 +1,9 @@
 /** Collects bytes of a known length that arrive in parts. */
 import { Buffer } from "node:buffer";
 import { returnBytes, takeBytes } from "../../../base/byte_pool.ts";
-import { initialArrivingBytes } from "../../limits.ts";
+
+/** Initial buffer for a message that has barely arrived. */
+const initialArrivingBytes = 4 * 1024;
 
 /**
  * The buffer has at most this many times the size of the received bytes. So a peer cannot use

@@ -4,7 +4,6 @@
  */
 import type { Buffer } from "node:buffer";
 import {
-  connectionUnreadBytesMax,
   connectionWindowBytes,
   frameBytesMax,
   headerListBytesMax,
@@ -34,6 +33,12 @@ import { Sender } from "./sender.ts";
 import { encodeSettings, initialSettings, type Settings } from "./settings.ts";
 import type { StreamState } from "./stream_state.ts";
 import { StreamTable } from "./stream_table.ts";
+
+/**
+ * Received bytes of a connection that wait for their readers. Above this, the peer must stop
+ * sending.
+ */
+const connectionUnreadBytesMax = 128 * 1024 * 1024;
 
 /** Events of a connection. All but `onOutput` occur inside `receive`. */
 export interface ConnectionEvents {

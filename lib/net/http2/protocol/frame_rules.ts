@@ -2,8 +2,11 @@
  * Checks frame headers by the rules that do not depend on the state of the connection (RFC 9113,
  * section 6).
  */
-import { controlFrameBytesMax, frameBytesMax } from "../../limits.ts";
+import { frameBytesMax } from "../../limits.ts";
 import { ConnectionError, errorCodes, frameTypes } from "./codes.ts";
+
+/** Largest frame without message data. A larger one ends the connection. */
+export const controlFrameBytesMax = 256 * 1024;
 
 /** Payload sizes of the frames that have a fixed size. */
 const payloadBytes: ReadonlyMap<number, number> = new Map([

@@ -1,6 +1,9 @@
 /** Encodes frames, and collects them until they are written (RFC 9113, section 4). */
-import { copiedBytesMax, frameBufferBytes } from "../../limits.ts";
 import { frameFlags, frameHeadBytes, frameTypes } from "./codes.ts";
+
+/** Buffer for frame headers and small contents. Larger contents are written directly. */
+const frameBufferBytes = 16 * 1024;
+export const copiedBytesMax = 2 * 1024;
 
 /** A sequence of frames, split into pieces. */
 export interface Output {

@@ -1,10 +1,5 @@
 /** Joins header blocks from their frames and decodes them (RFC 9113, section 4.3). */
-import {
-  headerBlockBytesMax,
-  headerBlockFramesMax,
-  headerFieldsMax,
-  headerListBytesMax,
-} from "../../limits.ts";
+import { headerFieldsMax, headerListBytesMax } from "../../limits.ts";
 import { HpackDecoder, HpackError } from "../hpack/decoder.ts";
 import {
   ConnectionError,
@@ -15,6 +10,10 @@ import {
   uint32At,
 } from "./codes.ts";
 import { initialSettings } from "./settings.ts";
+
+/** Encoded headers of one message, and their frames. A message with more ends the connection. */
+const headerBlockBytesMax = 256 * 1024;
+export const headerBlockFramesMax = 64;
 
 /** The content of a HEADERS frame and its CONTINUATION frames. */
 export interface HeaderBlock {

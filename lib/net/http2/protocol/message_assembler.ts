@@ -4,8 +4,10 @@
  */
 import { Buffer } from "node:buffer";
 import { prefixBytes } from "../../../base/byte_pool.ts";
-import { assembledMessageBytesMax } from "../../limits.ts";
 import { ArrivingBytes } from "./arriving_bytes.ts";
+
+/** A larger message goes to its reader in pieces, because the reader knows its limit. */
+export const assembledMessageBytesMax = 4 * 1024 * 1024;
 
 /** All streams share this buffer, because its content is used at once. */
 const prefix = new Uint8Array(prefixBytes);

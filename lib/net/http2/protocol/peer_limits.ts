@@ -2,14 +2,19 @@
  * Limits what a peer can cause. Each of these events is normal at times, but many of them have
  * brought servers down. Above a limit, the connection ends.
  */
-import {
-  answersWaitingMax,
-  emptyFramesMax,
-  emptyFramesPerSecond,
-  streamResetsMax,
-  streamResetsPerSecond,
-} from "../../limits.ts";
 import { ConnectionError, errorCodes } from "./codes.ts";
+
+/** Streams that a client cancels early, or makes the server cancel: in a burst, and per second. */
+export const streamResetsMax = 2_000;
+export const streamResetsPerSecond = 200;
+/**
+ * Frames without effect, such as empty DATA: in a burst, and per second. A higher rate ends the
+ * connection.
+ */
+export const emptyFramesMax = 1_000;
+const emptyFramesPerSecond = 100;
+/** Unread answers to pings and settings. A higher number ends the connection. */
+export const answersWaitingMax = 1_000;
 
 /** A number of events that is refilled over time. Times are arguments, in milliseconds. */
 class Budget {

@@ -1,6 +1,6 @@
 /** Processes the frames of the peer (RFC 9113, section 6). */
 import { Buffer } from "node:buffer";
-import { connectionUnsentBytesMax, tinyFrameBytes } from "../../limits.ts";
+import { tinyFrameBytes } from "../../limits.ts";
 import {
   ConnectionError,
   errorCodes,
@@ -23,6 +23,9 @@ import {
 } from "./header_fields.ts";
 import { changedSettings } from "./settings.ts";
 import { StreamState } from "./stream_state.ts";
+
+/** Unread answers of a client. Above this, the server refuses its next requests. */
+const connectionUnsentBytesMax = 256 * 1024 * 1024;
 
 const { protocolError, frameSizeError, flowControlError, streamClosed } =
   errorCodes;

@@ -2,10 +2,13 @@
  * Sends the content of streams, as far as their windows, the window of the connection and the
  * socket permit. The rest waits, and the streams take turns.
  */
-import { socketBytesMax, tinyFrameBytes } from "../../limits.ts";
+import { tinyFrameBytes } from "../../limits.ts";
 import { initialFrameBytes, initialWindowBytes } from "./codes.ts";
 import { FrameWriter, type Output } from "./frame_writer.ts";
 import type { Outgoing, StreamState } from "./stream_state.ts";
+
+/** Bytes of a connection that wait in the socket. Above this, messages wait. */
+export const socketBytesMax = 1024 * 1024;
 
 /** Sends the content of one connection. */
 export class Sender {

@@ -1,7 +1,9 @@
 /** The streams of a connection by id (RFC 9113, section 5.1.1). */
-import { closedStreamsRemembered } from "../../limits.ts";
 import { PassingMap } from "../../../base/passing_map.ts";
 import type { StreamState } from "./stream_state.ts";
+
+/** Closed streams that a connection remembers, to distinguish late frames from errors. */
+export const closedStreamsRemembered = 1_024;
 
 /** The state of a stream that is not open. */
 export type ClosedStream = "idle" | "ended by the peer" | "reset" | "unknown";

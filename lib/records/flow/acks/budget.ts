@@ -12,16 +12,22 @@
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { floorShare, loneBatchShare } from "../../../base/memory_bounds.ts";
-import {
-  creditRecordsMin,
-  outputShare,
-  pressureHysteresis,
-  pressureThresholds,
-  readerReserve,
-  shortReserveShare,
-  shortWaitingShare,
-} from "../../limits.ts";
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";
+
+/** Together, the readers of durable buffers may exceed the limits for all sources by this share. */
+export const readerReserve = 0.25;
+/** The outputs of stages may exceed the share of their source by this part of it. */
+const outputShare = 0.5;
+/** The used part of the reserve at which the room counts as short. */
+const shortReserveShare = 0.35;
+/** The same for waiting batches, as a part of the total. At the total, new streams are not read. */
+const shortWaitingShare = 0.75;
+/** Parts of a source's limit at which the pressure level rises. */
+const pressureThresholds: readonly number[] = [0.6, 0.8, 0.9, 0.95];
+/** How far the use must fall below a level before it ends. */
+const pressureHysteresis = 0.05;
+/** Credit that a stream gets even if other streams have reserved the room. */
+const creditRecordsMin = 500;
 
 /** The value of BackpressureLevel at which sources pause. The enum itself belongs to the wire contract. */
 const critical: BackpressureLevel = 4;

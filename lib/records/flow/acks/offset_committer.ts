@@ -7,8 +7,10 @@ import { resolveRetryPolicy } from "../../../base/retry_option.ts";
 import { onBeat } from "../../../base/scheduler.ts";
 import type { PartitionWindow } from "./partition_window.ts";
 import type { PartitionCommit } from "../ports.ts";
-import { offsetsAtOnceMax } from "../../limits.ts";
 import type { FlowContext } from "../flow_context.ts";
+
+/** Offsets in one commit. More follow in the next one. */
+const offsetsAtOnceMax = 10_000;
 
 /** A caller that waits for the commit of all offsets that have increased. */
 interface Waiter {

@@ -7,13 +7,17 @@
  * are merged into runs, so the window stays as small as the number of records in flight.
  */
 import { invariant } from "../../../base/invariant.ts";
-import { windowEntriesAtFirst, windowEntriesKept } from "../../limits.ts";
 import { sequenceOf } from "../../../../proto/record_ids.ts";
 import type { SourceAccount } from "./budget.ts";
 import type { Producer } from "../flow_context.ts";
 import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "./refused_records.ts";
 import { SeenNumbers } from "./seen_numbers.ts";
+
+/** Initial size of a window of records, and of the table of records in flight. */
+const windowEntriesAtFirst = 16;
+/** Size that an empty window of records keeps. A power of 2. */
+const windowEntriesKept = 1_024;
 
 /** A new record. It is in flight now. */
 export const newRecord = 0;

@@ -3,9 +3,11 @@
  * Notes which stages are done with a record while its other branches are still in flight. If an edit makes the record
  * start again, it skips those stages. A record with one branch needs no receipt, because its ack follows at once.
  */
-import { partReceiptsMax } from "../../limits.ts";
 import type { StagePlace } from "../../pipeline/places.ts";
 import type { InboundBatch } from "./inbound_batch.ts";
+
+/** Confirmed parts of split records that a flow remembers for an edit. Each takes 24 bytes. */
+export const partReceiptsMax = 500_000;
 
 /** A sink that has confirmed records, or a stage that has stored them as dead letters. */
 export interface Giver extends StagePlace {

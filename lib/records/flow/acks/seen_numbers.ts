@@ -3,7 +3,9 @@
  * The sequence numbers that the latest records of a partition had. An offset does not tell them, because numbers can
  * begin anywhere and have gaps. For example, 700, 701, 702 and 950 make the runs 700 to 702, and 950 to 950.
  */
-import { seenRunsMax } from "../../limits.ts";
+
+/** The runs of consecutive sequence numbers that a partition remembers for `conveyor trace`, before its present run. */
+export const seenRunsMax = 128;
 
 /** A run takes the upper 32 bits of its numbers, the lower bits of its first, and those after its last. */
 const runFields = 3;

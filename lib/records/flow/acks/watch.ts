@@ -3,9 +3,11 @@
  * Finds what a late write can have overwritten. The keys that such a write may have are suspects. If a stage takes a
  * newer record of a suspect, the watch keeps that record, so that the stage can write it once more.
  */
-import { watchedKeyBytes } from "../../limits.ts";
 import type { Effect } from "../../pipeline/types.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
+
+/** Bytes that each key and record kept for repairs counts beside its own. */
+const watchedKeyBytes = 100;
 
 /** A stage whose target may replace a record by a later one. */
 export interface Writer {

@@ -7,7 +7,9 @@
  * what the clock of its source showed then.
  */
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
-import { grantsKeptMax } from "../../limits.ts";
+
+/** Grants of a stream that expire separately. Further ones are added to the last. */
+export const grantsKeptMax = 64;
 
 interface Grant {
   left: number;

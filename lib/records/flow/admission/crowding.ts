@@ -1,11 +1,13 @@
 /** Finds the sources that wait for others, and the pipelines that hold their room or their records. */
-import { turnedAwayMs } from "../../limits.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines, SourceEntry } from "../pipelines/pipelines.ts";
 import { type SharedWaits, sharedWaitsIn } from "./shared_waits.ts";
 import type { SourceSession } from "./source_session.ts";
 import type { Source, Sources } from "./sources.ts";
+
+/** A source whose stream was ended for lack of room counts as waiting for so long. Its client tries again sooner. */
+const turnedAwayMs = 60_000;
 
 interface CrowdingParts {
   readonly context: FlowContext;

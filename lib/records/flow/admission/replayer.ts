@@ -22,8 +22,10 @@ import type { LetterCause } from "../replay_errors.ts";
 import type { StageEntry } from "./stage_entry.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
-import { replayBatchBytesMax } from "../../limits.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
+
+/** Bytes of the replayed records that share a batch. They stay in memory until the last of them has an outcome. */
+export const replayBatchBytesMax = 64 * 1024;
 
 /** A dead letter to replay. */
 export interface Replay {

@@ -6,12 +6,14 @@
  *
  * The source stage of `archive` has then waited for 40 s, and its holder is the sink of `billing`.
  */
-import { sharedWaitMsMin } from "../../limits.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import { slotsWhere } from "../stages/oldest_record.ts";
 import type { StageRun } from "../stages/stage_run.ts";
 import type { Source, Sources } from "./sources.ts";
+
+/** Age of a record from which the other pipelines of its source count as waiting for it. */
+const sharedWaitMsMin = 3_000;
 
 /** A stage that has late records of a source, and the age of the oldest one. */
 export interface Holder {

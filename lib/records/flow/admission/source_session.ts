@@ -9,12 +9,6 @@ import {
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel, SourceAccount } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
-import {
-  passedPullMs,
-  refusedBatchesMax,
-  refusedPauseMs,
-  refusedPauseMsMax,
-} from "../../limits.ts";
 import type {
   ProducerTraits,
   RecordRange,
@@ -42,6 +36,20 @@ import type { SourceHolds } from "./source_holds.ts";
 import { SessionLink } from "./session_link.ts";
 import { awaitedAcksIn, SenderWindow } from "./sender_window.ts";
 import { type Lack, SessionWait } from "./session_wait.ts";
+
+/** First pause of a source after refused records. It doubles with each further refusal. */
+const refusedPauseMs = 50;
+const refusedPauseMsMax = 2_000;
+/**
+ * Batches that may arrive during such a pause, as they were already sent. With more, the source is
+ * not read until the pause ends.
+ */
+const refusedBatchesMax = 40;
+/**
+ * A push that a sidecar may have pulled counts as this much older. It is above `absenceSeenMs`, so the last records of a
+ * pod's source do not look like a producer that has taken its place.
+ */
+const passedPullMs = 10_000;
 
 /** A source that the router pulls from. It needs no credit. */
 export interface PulledSource {

@@ -9,11 +9,7 @@ import { PartitionWindow } from "../acks/partition_window.ts";
 import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "../acks/refused_records.ts";
 import { progressName } from "./progress_name.ts";
-import {
-  freshPartitionKeptMs,
-  housekeepingMs,
-  partitionReserveShare,
-} from "../../limits.ts";
+import { freshPartitionKeptMs, housekeepingMs } from "../../limits.ts";
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import type {
@@ -22,6 +18,9 @@ import type {
   TakenSource,
 } from "../pipelines/pipelines.ts";
 import { partitionStarts } from "./partition_starts.ts";
+
+/** Further partitions, as a share of `partitionsTrackedMax`, for sources that have few and that a pipeline takes. */
+const partitionReserveShare = 1 / 8;
 
 /** Partitions below this number are stored in an array. */
 const densePartitions = 65_536;

@@ -8,13 +8,16 @@ import type { PartitionWindow } from "../acks/partition_window.ts";
 import { type BadTexts, isBadText } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
-import { batchRecordsMax, waitingSourceShare } from "../../limits.ts";
+import { batchRecordsMax } from "../../limits.ts";
 import type { SourceAccount } from "../acks/budget.ts";
 import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { asMalformed } from "../../../net/rpc/malformed.ts";
+
+/** Above their bound, waiting batches may take as much again. One source may take this share of what is left of that. */
+const waitingSourceShare = 1 / 8;
 
 /** The field of the id in a RecordBatch. */
 const batchIdTag = 0x0a;

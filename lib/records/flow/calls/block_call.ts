@@ -2,9 +2,11 @@
 /** The request for a connector's sink whose batch has rows of blocks. These rows stay lines. */
 import { RecordJoin } from "../../../../proto/record_join.ts";
 import { type WirePart, writeParts } from "../../../data/block_wire.ts";
-import { blockCallRowsMin } from "../../limits.ts";
 import { BlockView } from "../block_view.ts";
 import type { LaneBatch } from "./lane_batch.ts";
+
+/** Neighbouring rows of blocks that get a call of their own. Fewer share a call with the records around them. */
+const blockCallRowsMin = 1_000;
 
 export function hasBlockRows({ buffers }: LaneBatch): boolean {
   return buffers.some(({ view }) => view instanceof BlockView);

@@ -9,12 +9,14 @@
 import { grown, type RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordJoin } from "../../../../proto/record_join.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
-import { laneRecordsKept } from "../../limits.ts";
 import type { DroppedChanges } from "./dropped_changes.ts";
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+
+/** Records of a lane for which memory is kept after a small batch. */
+export const laneRecordsKept = 4_096;
 
 export enum RecordStatus {
   /** Without an answer. */

@@ -5,11 +5,11 @@
  */
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { cachedText } from "../../../../proto/text_cache.ts";
-import {
-  lookupCacheAnswerBytesMax,
-  lookupCacheBytesMax,
-} from "../../limits.ts";
 import type { LaneBatch } from "./lane_batch.ts";
+
+/** Bytes of a lookup stage's cache, and of one cached answer. */
+export const lookupCacheBytesMax = 64 * 1024 * 1024;
+export const lookupCacheAnswerBytesMax = 64 * 1024;
 
 /** Serialized metadata to add to the record, or `"miss"` if the lookup found nothing. */
 export type LookupAnswer = Uint8Array | "miss";

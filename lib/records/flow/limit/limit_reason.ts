@@ -5,12 +5,15 @@
  */
 import type { StageLimit } from "../../../../proto/messages/router.ts";
 import { quote } from "../../../base/errors.ts";
-import { idleReplicaMs, smallBatchRecords } from "../../limits.ts";
+import { smallBatchRecords } from "../../limits.ts";
 import type {
   ConnectorSettings,
   FunctionSettings,
 } from "../../pipeline/types.ts";
 import type { StageFacts } from "./stage_facts.ts";
+
+/** Time for which records wait beside an idle replica before the status says so. */
+const idleReplicaMs = 1_000;
 
 export function reasonOf(stage: StageFacts): StageLimit {
   if (!stage.isPaced) return withoutQuota(stage);

@@ -1,9 +1,11 @@
 // Pure: no I/O, no clock, no randomness.
 /** What a stage shows of its load. The facts are gathered only for a report. */
-import { keySampleRecords } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { Replicas } from "../ports.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
+
+/** Waiting records of a stage whose keys a report counts. */
+const keySampleRecords = 2_048;
 
 export interface StageFacts extends Load {
   readonly settings: CompiledStage;

@@ -2,7 +2,6 @@
  * Runs one version of a pipeline. Records from sources wait until all older versions are done. A record has one
  * branch for each place in the pipeline where it, or an output made of it, is in flight.
  */
-import { replayLingerMsMax } from "../../limits.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
 import { recordsMove } from "../failure.ts";
 import { takenBy } from "./repair_routes.ts";
@@ -21,6 +20,9 @@ import type { PipelineScope } from "../stages/stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 import { leadsAstray } from "../stages/chosen_sinks.ts";
+
+/** Longest linger of a pipeline during a replay, which has too few records in flight to fill the largest batches. */
+const replayLingerMsMax = 1_000;
 
 /** Records that wait for older versions. */
 interface Held {

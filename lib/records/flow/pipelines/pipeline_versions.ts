@@ -8,11 +8,16 @@
  * An edit of the failure policies alone makes no version, so its records keep their calls and their processes.
  */
 import { changesOnlyPolicies } from "../../pipeline/failure_policies.ts";
-import { replacedVersionMs } from "../../limits.ts";
 import type { CompiledPipeline } from "../../pipeline/types.ts";
 import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { PipelineRun } from "./pipeline_run.ts";
+
+/**
+ * Time for a replaced version of a pipeline to finish its records. Then they move to the new
+ * one.
+ */
+export const replacedVersionMs = 10_000;
 
 /** What the versions of a pipeline need of the other pipelines. */
 export interface VersionScope {

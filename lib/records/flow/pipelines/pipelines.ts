@@ -1,12 +1,14 @@
 /** The pipelines that run on this router or sidecar, with their versions. */
 import type { CompiledPipeline } from "../../pipeline/types.ts";
-import { pipelineCountersKeptMax } from "../../limits.ts";
 import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { Lingers } from "./lingers.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
 import { PipelineVersions } from "./pipeline_versions.ts";
 import { RecordMoves } from "./record_moves.ts";
+
+/** Stopped pipelines whose statistics a node remembers. */
+const pipelineCountersKeptMax = 10_000;
 
 /** A source stage that accepts the records of a source. */
 export interface SourceEntry {

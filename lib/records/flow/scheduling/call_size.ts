@@ -5,18 +5,22 @@
  */
 import { CallTimes } from "./call_times.ts";
 import { Ceiling } from "./quota/ceiling.ts";
-import {
-  callGoalMs,
-  fixedCostFactor,
-  growingCalls,
-  passesAfterCut,
-  roundsBetweenTrials,
-  shareFixedFactor,
-  shareMsMin,
-  slowCallMs,
-  smallestCallFactor,
-} from "./limits.ts";
+import { callGoalMs, passesAfterCut } from "./limits.ts";
 import { growthMax } from "./quota/limits.ts";
+
+/** A call takes this many times its fixed cost longer, so that this cost is a small part of the whole. */
+const fixedCostFactor = 12;
+/** Calls after which a size has stopped growing. */
+const growingCalls = 5;
+/** Rounds of the smallest calls after which a larger one is tried. */
+const roundsBetweenTrials = 3;
+/** A service whose calls take this long is slow. */
+const slowCallMs = 100;
+/** Open calls may always take this many times as long as the smallest call. */
+const smallestCallFactor = 3;
+/** Work that is too short to be shared between calls: beside the fixed cost, and in itself. */
+const shareFixedFactor = 4;
+const shareMsMin = 20;
 
 export interface SizeSettings {
   /** The size of the first call. Undefined if only failures make calls smaller, as at a connector. */

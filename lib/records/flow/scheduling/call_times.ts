@@ -1,6 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /** The sizes and times of a replica's recent calls. A call is taken to cost a fixed time, and a time for each record. */
-import { sureErrors, timedCallsKept } from "./limits.ts";
+
+/** Recent calls from which the fixed cost is estimated. */
+const timedCallsKept = 32;
+/** The sure part of the estimate is less by this many standard errors. */
+const sureErrors = 3;
 
 /** The best estimate, and the part of it that uneven times cannot explain. */
 export interface FixedTime {

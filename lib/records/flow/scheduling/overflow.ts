@@ -5,7 +5,10 @@
  * With `parallelism: auto`, the stage makes no more calls at once than one replica could answer in half of the
  * timeout.
  */
-import { overflowAfterMs, overflowMs } from "./limits.ts";
+
+/** If records wait this long for a service in the own pod, other pods get calls too, for at least the second time. */
+const overflowAfterMs = 500;
+const overflowMs = 10_000;
 
 export class Overflow {
   /** 0 while the own pod keeps up. */

@@ -14,8 +14,11 @@ import { backoffMs } from "../../../base/retry.ts";
 import type { RetrySettings } from "../../pipeline/types.ts";
 import { CallSize, type SizeSettings } from "./call_size.ts";
 import { Ceiling } from "./quota/ceiling.ts";
-import { hungRestMsMax, passesAfterCut } from "./limits.ts";
+import { passesAfterCut } from "./limits.ts";
 import { type Excess, Quota } from "./quota/quota.ts";
+
+/** A replica that hangs is avoided for at most this time. */
+const hungRestMsMax = 5 * 60_000;
 
 type State = "well" | "away" | "failing" | "hung";
 

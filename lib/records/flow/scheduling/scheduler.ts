@@ -1,11 +1,17 @@
 // Pure: no I/O, no clock, no randomness.
 /** Chooses the next call of a stage: its replica, its size, or how long to wait. It has one model of each replica. */
 import type { Random } from "../../../base/random.ts";
-import { busyPauseMs, replicasKeptMax } from "../../limits.ts";
+import { replicasKeptMax } from "../../limits.ts";
 import type { StageSettings } from "../../pipeline/types.ts";
 import type { Picked, ServedKind, ServiceInstance } from "../ports.ts";
-import { callGoalMs, overdueFactor, overdueMsMin } from "./limits.ts";
+import { callGoalMs } from "./limits.ts";
 import { type Call, ReplicaModel } from "./replica_model.ts";
+
+/** A call is overdue after this time, and after this many times the longest recent call of its stage. */
+const overdueMsMin = 3_000;
+const overdueFactor = 5;
+/** Pause before a stage looks again for room at instances that have their maximum of calls. */
+const busyPauseMs = 20;
 
 /** With "unaccepted", no replica accepts the type of the record. */
 export type Choice = ChosenCall | NoCall | { readonly kind: "unaccepted" };

@@ -6,9 +6,11 @@ import {
   UnansweredError,
 } from "../../../base/errors.ts";
 import { timedOutShare } from "../../limits.ts";
-import { cutMsMin } from "./limits.ts";
 import type { Call } from "./replica_model.ts";
 import type { Blame } from "../../../base/blame.ts";
+
+/** A call that fails earlier was not cut for its length. */
+const cutMsMin = 400;
 
 export type Symptom =
   /** The router has stopped waiting. */

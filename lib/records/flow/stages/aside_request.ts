@@ -2,11 +2,13 @@
  * An operator's request to make a held record a dead letter. The batch makes no call while the dead letter is stored,
  * and only then goes on without the record. So if the store refuses, nothing has changed.
  */
-import { namesSetAsideMax } from "../../limits.ts";
 import { RecordStatus } from "../calls/lane_batch.ts";
 import type { FailedRecord } from "../ports.ts";
 import type { HeldFacts } from "./held_record.ts";
 import type { CallingBatch } from "./next_call.ts";
+
+/** A stage remembers so many records that were set aside. A repeated request for an older one finds no record. */
+const namesSetAsideMax = 100;
 
 export class AsideRequest {
   readonly #calling: CallingBatch;

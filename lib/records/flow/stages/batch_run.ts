@@ -33,7 +33,9 @@ import {
 import type { ServiceCall, StageService } from "./stage_service.ts";
 import { feedOf } from "./function_feed.ts";
 import { invariant } from "../../../base/invariant.ts";
-import { isolationLookMs } from "../../limits.ts";
+
+/** Time after which a batch looks again whether another one still has the service to itself. */
+const isolationLookMs = 1_000;
 
 /** The service of a stage, and the form of its calls. */
 export interface Callee {

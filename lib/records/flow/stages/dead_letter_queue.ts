@@ -18,19 +18,19 @@ import type { RecordBuffer } from "../record_buffer.ts";
 import type { FailedRecord } from "../ports.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import { asConveyorError } from "../../../base/errors.ts";
-import {
-  letterBytesAtOnce,
-  letterBytesWaitingMax,
-  lettersAtOnceMax,
-  letterSourceRepeatedBytesMax,
-  lettersWaitingMax,
-} from "../../limits.ts";
+import { letterBytesAtOnce, lettersAtOnceMax } from "../../limits.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 import { errorsAfterReplay } from "../replay_errors.ts";
 import { noteError } from "./stage_errors.ts";
 import { chosenSinks } from "./chosen_sinks.ts";
+
+/** Dead letters that wait to be stored, and their bytes. Above either, the stage waits. */
+const lettersWaitingMax = 1_000;
+const letterBytesWaitingMax = 16 * 1024 * 1024;
+/** If a larger source record was split, only the first of its dead letters in a row keeps it. */
+const letterSourceRepeatedBytesMax = 16 * 1024;
 
 interface Tried {
   readonly attempts: number;

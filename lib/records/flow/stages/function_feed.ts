@@ -1,9 +1,12 @@
 /** Lets a function with `hosts` take further records of its lane, for its free places. */
-import { functionAheadBytesMax, functionEndingMsMax } from "../../limits.ts";
+import { functionAheadBytesMax } from "../../limits.ts";
 import type { Fence } from "../acks/fence.ts";
 import { RecordStatus } from "../calls/lane_batch.ts";
 import type { Feed } from "../ports.ts";
 import { type CallingBatch, nextAccount } from "./next_call.ts";
+
+/** During a stop or after an edit, a function works so long behind a slow request. Then its free places wait. */
+const functionEndingMsMax = 2_000;
 
 /** `take` adds one batch of queued records, and returns false if it cannot. Undefined for all other stages. */
 export function feedOf(

@@ -9,7 +9,9 @@
  * No timer is set, so a router without other work loses no time.
  */
 import type { Scheduler } from "../../../base/scheduler.ts";
-import { gatherTurnsMax } from "../../limits.ts";
+
+/** Turns of the event loop for which the small batches of several lanes wait while more records arrive. */
+export const gatherTurnsMax = 8;
 
 export class Gathering {
   /** True while small batches should wait. */

@@ -7,12 +7,16 @@
  *   An operator sets it aside. No other record of the stage gets that name, not even a second copy of record 2.
  */
 import { createHash } from "node:crypto";
-import { heldAfterAttempts, recordNameChars } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { Failure } from "../failure.ts";
 import type { CallingBatch } from "./next_call.ts";
 import { labelOf } from "./record_reports.ts";
 import type { RecordRetries } from "./record_retries.ts";
+
+/** Failed attempts after which a record counts as blocked. An outage can cost a good record one or two. */
+const heldAfterAttempts = 3;
+/** Hex digits in the name of a held record. */
+const recordNameChars = 12;
 
 /** A record that holds up its lane. It describes one moment, so do not keep it. */
 export interface HeldRecord extends HeldFacts {

@@ -17,10 +17,18 @@ import {
   type KeyAnswer,
   packDigests,
 } from "../../dedupe/key_questions.ts";
-import { dedupeAskAgain, dedupeChunkKeys } from "../../limits.ts";
+import { dedupeChunkKeys } from "../../limits.ts";
 import { type Failure, failureOf } from "../failure.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { StageScope } from "./stage_scope.ts";
+
+/** Pauses before a router asks again about keys that another router has in flight, or after it got no answer. */
+const dedupeAskAgain = {
+  maxAttempts: Infinity,
+  initialBackoffMs: 10,
+  maxBackoffMs: 500,
+  multiplier: 2,
+};
 
 /** The claim of one record. */
 export interface RecordClaim extends Claim {

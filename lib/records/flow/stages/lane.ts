@@ -6,7 +6,6 @@
  *   B finishes, and waits. D takes 301-400 in its place.
  *   A finishes. The lane forwards 1-200.
  */
-import { windowBatchesMax } from "../../limits.ts";
 import type { SourceAccount } from "../acks/budget.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import { type BatchLane, BatchRun, type Callee } from "./batch_run.ts";
@@ -14,6 +13,9 @@ import { watchTaken } from "./fenced_call.ts";
 import { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { invariant } from "../../../base/invariant.ts";
+
+/** Batches of a lane that work or wait for earlier ones. With as many, the lane begins no further one. */
+const windowBatchesMax = 4_096;
 
 /** Records that a batch has taken at one time, up to the position `end`. The batch of a function can take more later. */
 interface Part {

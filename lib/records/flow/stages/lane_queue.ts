@@ -3,12 +3,15 @@
  * The queue of a lane, first in, first out. A batch is due when enough records or bytes are queued, or when the first
  * record has waited long enough.
  */
-import { batchRecordsWaiting, fullBatchShare } from "../../limits.ts";
+import { batchRecordsWaiting } from "../../limits.ts";
 import type { BatchSettings } from "../../pipeline/types.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+
+/** A large batch with this share of its records or bytes continues a backlog. */
+const fullBatchShare = 0.75;
 
 interface Piece {
   readonly buffer: RecordBuffer;

@@ -10,17 +10,15 @@
  * stage with a backlog divides its keys among more lanes, of which the oldest goes next. Without a backlog, that only
  * makes its calls smaller, so the stage then joins the lanes again.
  */
-import {
-  autoLanesMax,
-  laneBuckets,
-  lanesForCall,
-  roundsWithoutBacklog,
-} from "../../limits.ts";
+import { autoLanesMax, laneBuckets, lanesForCall } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { Lane } from "./lane.ts";
 import { byLane, type LaneQueue } from "./lane_queue.ts";
 import { isByPartition, sharesKeyless } from "./lane_rules.ts";
+
+/** The extra lanes of a slow stage join again after so many rounds in which each batch has emptied its lane. The end of a backlog is one. */
+const roundsWithoutBacklog = 2;
 
 export class Lanes {
   /** Empty until the first records arrive, as there may be thousands of idle pipelines. */

@@ -1,6 +1,8 @@
 /** Cancels a call once it is overdue, so that a silent replica does not hold up the others until the timeout. */
-import { overdueLookMs } from "../scheduling/limits.ts";
 import type { PipelineScope } from "./stage_scope.ts";
+
+/** Time between two checks for that. */
+const overdueLookMs = 1_000;
 
 export interface OverdueWatch {
   /** The signal for the call. It also follows that of the pipeline. */

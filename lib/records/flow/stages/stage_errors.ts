@@ -9,13 +9,16 @@ import type {
 } from "../../../../proto/messages/tail.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import { recordCodec } from "../../../../proto/shared_codecs.ts";
-import { stuckCallMs, tailRecordBytesMax } from "../../limits.ts";
+import { tailRecordBytesMax } from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import { RecentErrors, shortReason } from "../recent_errors.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 import type { HeldRecord } from "./held_record.ts";
 import { everySlot } from "./oldest_record.ts";
 import type { StageScope } from "./stage_scope.ts";
+
+/** A stage that has had no answer for this long is shown as stuck on a record of its call. */
+export const stuckCallMs = 5_000;
 
 interface SearchedStage extends StageScope {
   readonly trouble: Failure | undefined;

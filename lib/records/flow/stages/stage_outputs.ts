@@ -6,11 +6,15 @@
  *   Its sink is down, so their outputs use up the room.
  *   The stage waits until the sink has finished them, or the source has room again.
  */
-import { firstOutputBytes, leastCallShare } from "../../limits.ts";
 import type { SourceAccount } from "../acks/budget.ts";
 import type { MadeRecords } from "../calls/stage_call.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { RecordBuffer } from "../record_buffer.ts";
+
+/** The outputs that a record is expected to bring until its stage has had an answer. This is room for an embedding. */
+const firstOutputBytes = 16 * 1024;
+/** If a source has no room for outputs, a call may still bring this share of the floor of a source. */
+const leastCallShare = 1 / 8;
 
 export class StageOutputs {
   readonly #context: FlowContext;

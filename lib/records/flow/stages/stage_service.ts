@@ -7,12 +7,6 @@ import {
 } from "../../../base/errors.ts";
 import { blame, namesQuota } from "../../../base/blame.ts";
 import { backoffMs } from "../../../base/retry.ts";
-import {
-  functionQuotaPausesMax,
-  overlapBatchesMax,
-  overlapPauseMs,
-  unavailableAfterFailures,
-} from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import type {
   Feed,
@@ -37,6 +31,15 @@ import { type OverdueWatch, watchOverdue } from "./overdue_call.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { noteError } from "./stage_errors.ts";
 import { Isolation } from "./isolation.ts";
+
+/** Batches in flight of a lane whose order allows it. Further ones wait in its queue. */
+const overlapBatchesMax = 4;
+/** Time after a failure in which such a lane has one batch in flight. */
+const overlapPauseMs = 5_000;
+/** Failures in a row after which a service counts as unavailable. */
+const unavailableAfterFailures = 3;
+/** Pauses of `Retry-After` for which the quota of a function may still fill. After more, its stage reports trouble. */
+const functionQuotaPausesMax = 10;
 
 export interface ServiceCall {
   readonly instance: ServiceInstance;

@@ -5,11 +5,13 @@ import type { RecordView } from "../../../../proto/record_view.ts";
 import { ConveyorError } from "../../../base/errors.ts";
 import { BatchView } from "../../../data/batch_view.ts";
 import { fieldNamed, fieldText } from "../../../data/field.ts";
-import { lateWriteMsMin } from "../../limits.ts";
 import type { Fence, Writes } from "../acks/fence.ts";
 import type { KeyedRecord, Writer } from "../acks/watch.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { StageScope } from "./stage_scope.ts";
+
+/** Least time that a target gets to apply a write without an answer, if the stage's `attempt_timeout` is shorter. */
+const lateWriteMsMin = 3_000;
 
 /** A record in its buffer. */
 export type Held = readonly [buffer: RecordBuffer, index: number];

@@ -1,11 +1,13 @@
 /** Paces a batch whose calls are turned away as "busy". Its records wait, and no attempt counts. */
 import type { Blame } from "../../../base/blame.ts";
 import type { ConveyorError } from "../../../base/errors.ts";
-import { turnedAwayMax } from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import { quotaFillMs, usualRefusalsMax } from "../scheduling/quota/limits.ts";
 import type { CallingBatch } from "./next_call.ts";
 import type { ServiceCall } from "./stage_service.ts";
+
+/** Calls in a row that a busy service refuses before the stage halves them, and reports trouble. */
+const turnedAwayMax = 10;
 
 export class TurnedAway {
   /** The failures in a row. */

@@ -4,8 +4,12 @@
  * have a limit of their own, so that they never displace the traces that sources have started.
  */
 import type { Random } from "../../../base/random.ts";
-import { continuedTracesPerSecond, newTracesPerSecond } from "../../limits.ts";
 import { isSampled, randomnessOf, traceparentBytes } from "./trace_context.ts";
+
+/** Records a second that continue the trace of their metadata. Further records have no spans. */
+export const continuedTracesPerSecond = 1_000;
+/** Records a second without a trace context that start a trace. Further records have no spans. */
+export const newTracesPerSecond = 100;
 
 export interface Sampling {
   /** True if the flag in a record's trace context decides. */

@@ -5,7 +5,6 @@
 import type { Clock } from "../../../base/clock.ts";
 import { PassingMap } from "../../../base/passing_map.ts";
 import type { Random } from "../../../base/random.ts";
-import { recordSpansMax, tracedRecordsMax } from "../../limits.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
 import { rejectionMessage } from "../acks/rejection.ts";
 import type { Failure } from "../failure.ts";
@@ -16,6 +15,11 @@ import {
   type TraceContext,
 } from "./trace_context.ts";
 import type { FailedRecord } from "../ports.ts";
+
+/** Records in flight with spans. Further records have none. */
+const tracedRecordsMax = 10_000;
+/** Spans for the calls of one record. Further calls have none. */
+export const recordSpansMax = 100;
 
 /** A span of OpenTelemetry. */
 export interface Span {

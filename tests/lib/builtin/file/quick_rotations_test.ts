@@ -3,10 +3,8 @@ import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
-import {
-  fileQuietMs,
-  rotationScans,
-} from "../../../../lib/builtin/file/limits.ts";
+import { fileQuietMs } from "../../../../lib/builtin/file/limits.ts";
+import { rotationScans } from "../../../../lib/builtin/file/quick_rotations.ts";
 import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { openQuoteWaitMs } from "../../../../lib/builtin/file/limits.ts";
+import { openQuoteWaitMs } from "../../../../lib/builtin/file/quote_wait.ts";
 import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 

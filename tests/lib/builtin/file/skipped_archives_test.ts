@@ -5,8 +5,8 @@ import {
   lastRowOnceQuietMs,
   lastRowQuietMs,
   openFilesMax,
-  rotatedArchivesMax,
 } from "../../../../lib/builtin/file/limits.ts";
+import { rotatedArchivesMax } from "../../../../lib/builtin/file/rotation.ts";
 import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
-import { fetchedAhead } from "../../../../lib/builtin/s3/fetched_ahead.ts";
 import {
-  objectRangeBytes,
+  fetchedAhead,
   objectsAheadBytesMax,
   objectsAheadMax,
-} from "../../../../lib/builtin/s3/limits.ts";
+} from "../../../../lib/builtin/s3/fetched_ahead.ts";
+import { objectRangeBytes } from "../../../../lib/builtin/s3/limits.ts";
 
 const { signal } = new AbortController();
 const objectsOf = (count: number, size: number) =>

@@ -2,9 +2,9 @@ import { assert, assertEquals } from "@std/assert";
 import type { ListedObject } from "../../../../lib/builtin/s3/bucket.ts";
 import {
   ObjectCursor,
+  objectsRememberedMax,
   versionOf,
 } from "../../../../lib/builtin/s3/object_cursor.ts";
-import { objectsRememberedMax } from "../../../../lib/builtin/s3/limits.ts";
 
 const object = (key: unknown, modifiedMs: number) => ({
   key: `${key}`,

@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { lineDiff } from "../../../../lib/command/pipelines/line_diff.ts";
-import { diffLineCharsMax } from "../../../../clients/limits.ts";
+import {
+  diffLineCharsMax,
+  lineDiff,
+} from "../../../../lib/command/pipelines/line_diff.ts";
 
 const text = (letters: string) => [...letters].map((c) => `${c}\n`).join("");
 const diff = (a: string, b: string) => lineDiff(text(a), text(b)).join("|");

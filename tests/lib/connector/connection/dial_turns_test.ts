@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { takeTurn } from "../../../../lib/connector/connection/dial_turns.ts";
-import { dialTurnMs } from "../../../../lib/connector/connection/limits.ts";
+import {
+  dialTurnMs,
+  takeTurn,
+} from "../../../../lib/connector/connection/dial_turns.ts";
 import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 
 Deno.test("takeTurn() lets a call wait for the end of another, but not for a long one", async () => {

@@ -1,7 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
-import { CursorRead } from "../../../../lib/connector/cursor/cursor_read.ts";
-import { cursorLagRecordsMax } from "../../../../lib/connector/cursor/limits.ts";
+import {
+  cursorLagRecordsMax,
+  CursorRead,
+} from "../../../../lib/connector/cursor/cursor_read.ts";
 
 Deno.test("CursorRead repeats the note of its wait after the ack of a record, but not after that of the note", async () => {
   const read = await CursorRead.start({

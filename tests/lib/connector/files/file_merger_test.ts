@@ -6,11 +6,11 @@ import { joined } from "../../../../lib/connector/connection/node_buffer.ts";
 import { digest } from "../../../../lib/connector/digest.ts";
 import {
   FileMerger,
+  mergeLastRetryMsMax,
   type MergeStore,
 } from "../../../../lib/connector/files/file_merger.ts";
 import {
   mergeCloseMs,
-  mergeLastRetryMsMax,
   mergeRetryMs,
   mergeRetryMsMax,
 } from "../../../../lib/connector/files/limits.ts";

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { readSpansMax } from "../../../../lib/connector/files/limits.ts";
 import {
   type Entry,
   ReadSpans,
+  readSpansMax,
 } from "../../../../lib/connector/files/read_spans.ts";
 
 const entry = (n: number, ms = 10 * n): Entry => ({

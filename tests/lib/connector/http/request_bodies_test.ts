@@ -3,9 +3,11 @@ import { assertEquals, assertRejects } from "@std/assert";
 import {
   openRequestBytesMax,
   requestBodyMs,
-  smallBodyBytesMax,
 } from "../../../../lib/connector/http/limits.ts";
-import { RequestBodies } from "../../../../lib/connector/http/request_bodies.ts";
+import {
+  RequestBodies,
+  smallBodyBytesMax,
+} from "../../../../lib/connector/http/request_bodies.ts";
 import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 
 /** Without bytes, the body never arrives. */

@@ -1,8 +1,10 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { tokenRetryMs } from "../../../../lib/connector/login/limits.ts";
 import { oauthField } from "../../../../lib/connector/login/oauth_option.ts";
-import { OAuthTokens } from "../../../../lib/connector/login/oauth_tokens.ts";
+import {
+  OAuthTokens,
+  tokenRetryMs,
+} from "../../../../lib/connector/login/oauth_tokens.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { TokenServer } from "../../../fixtures/mocks/token_server.ts";

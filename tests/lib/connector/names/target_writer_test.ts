@@ -2,8 +2,10 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import type { SinkDriver } from "../../../../lib/connector/contract.ts";
 import { pathNaming } from "../../../../lib/connector/files/path_names.ts";
-import { openTargetsMax } from "../../../../lib/connector/names/limits.ts";
-import { withTargets } from "../../../../lib/connector/names/target_writer.ts";
+import {
+  openTargetsMax,
+  withTargets,
+} from "../../../../lib/connector/names/target_writer.ts";
 import { batchOf } from "../../../fixtures/drivers/batches.ts";
 import {
   bytesOf,

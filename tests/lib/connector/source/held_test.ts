@@ -1,7 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
-import { type Hold, whileHeld } from "../../../../lib/connector/source/held.ts";
-import { heldLookMs } from "../../../../lib/connector/source/limits.ts";
+import {
+  heldLookMs,
+  type Hold,
+  whileHeld,
+} from "../../../../lib/connector/source/held.ts";
 
 Deno.test("whileHeld counts the time since the last ack, and ends its events", async () => {
   let ends = 0;

@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { LagAge } from "../../../../lib/connector/source/lag_age.ts";
-import { lagSamplesMax } from "../../../../lib/connector/source/limits.ts";
+import {
+  LagAge,
+  lagSamplesMax,
+} from "../../../../lib/connector/source/lag_age.ts";
 
 /** The ages after measurements that are a second apart. */
 function agesOf(...measurements: (readonly [amount: number, end: number])[]) {

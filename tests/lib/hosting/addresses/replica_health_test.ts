@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { missedChecksMax } from "../../../../lib/hosting/addresses/limits.ts";
 import {
   type Health,
   healthAfter,
+  missedChecksMax,
   usable,
   type Verdict,
 } from "../../../../lib/hosting/addresses/replica_health.ts";

@@ -1,10 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Code, UnansweredError } from "../../../../lib/base/errors.ts";
+import { askMs } from "../../../../lib/hosting/placement/limits.ts";
 import {
-  askMs,
   idleConnectionMs,
-} from "../../../../lib/hosting/placement/limits.ts";
-import { IdleConnections } from "../../../../lib/hosting/placement/idle_connections.ts";
+  IdleConnections,
+} from "../../../../lib/hosting/placement/idle_connections.ts";
 import { ChannelPool } from "../../../../lib/net/channel_pool.ts";
 import { Health } from "../../../../lib/net/rpc/health.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";

@@ -1,16 +1,14 @@
 import { assertEquals } from "@std/assert";
 import type { OnGap } from "../../../../lib/connector/contract.ts";
 import {
+  gapIdsMax,
   type GapList,
+  gapTextCharsMax,
+  gapTextsMax,
   noGaps,
   openPart,
   withGap,
 } from "../../../../lib/hosting/stages/gap_list.ts";
-import {
-  gapIdsMax,
-  gapTextCharsMax,
-  gapTextsMax,
-} from "../../../../lib/hosting/limits.ts";
 
 const add = (list: GapList, what: string, onGap: OnGap = "continue") =>
   withGap(list, what, { what, wayOut: "", onGap, foundAtMs: 1 });

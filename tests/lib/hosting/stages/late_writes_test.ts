@@ -4,10 +4,10 @@ import { log, onWarning } from "../../../../lib/base/log.ts";
 import { TargetKeyNote } from "../../../../lib/connector/sink/target_key.ts";
 import { runnable } from "../../../../lib/plan/compile.ts";
 import type { Plan } from "../../../../lib/plan/plan.ts";
-import { rereadCursorBytesMax } from "../../../../lib/records/limits.ts";
 import type { CompiledStage } from "../../../../lib/records/pipeline/types.ts";
 import {
   lateWritesOf,
+  rereadCursorBytesMax,
   targetKeyOf,
 } from "../../../../lib/hosting/stages/late_writes.ts";
 import { openGaps } from "../../../../lib/hosting/stages/open_gaps.ts";

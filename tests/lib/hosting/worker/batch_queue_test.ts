@@ -1,7 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
-import { BatchQueue } from "../../../../lib/hosting/worker/batch_queue.ts";
-import { sharedMessageBytesMax } from "../../../../lib/hosting/worker/limits.ts";
+import {
+  BatchQueue,
+  sharedMessageBytesMax,
+} from "../../../../lib/hosting/worker/batch_queue.ts";
 
 /** The router answers when `room` resolves. */
 function queueOf(room: Promise<void> = Promise.resolve(), aheadBytesMax = 0) {

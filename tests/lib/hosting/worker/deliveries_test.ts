@@ -3,11 +3,11 @@ import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { nextTurn } from "../../../../lib/base/pause.ts";
 import { Backlog } from "../../../../lib/connector/backlog.ts";
 import { Rest } from "../../../../lib/connector/source/rest.ts";
-import { Deliveries } from "../../../../lib/hosting/worker/deliveries.ts";
 import {
   busyDeliveryRecords,
   deliveredBytesMax,
-} from "../../../../lib/hosting/worker/limits.ts";
+  Deliveries,
+} from "../../../../lib/hosting/worker/deliveries.ts";
 import { pullBatchBytes } from "../../../../lib/records/limits.ts";
 import { fixedRests } from "../../../fixtures/drivers/fixed_rests.ts";
 

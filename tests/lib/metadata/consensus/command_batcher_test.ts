@@ -7,7 +7,7 @@ import {
   type OffsetOutcome,
 } from "../../../../lib/metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
-import { idCharsMax } from "../../../../lib/metadata/limits.ts";
+import { idCharsMax } from "../../../../lib/metadata/state/rules.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 

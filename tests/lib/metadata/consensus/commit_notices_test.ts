@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { CommitNotices } from "../../../../lib/metadata/consensus/commit_notices.ts";
-import { commitNoticeMs } from "../../../../lib/metadata/limits.ts";
+import {
+  commitNoticeMs,
+  CommitNotices,
+} from "../../../../lib/metadata/consensus/commit_notices.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
 import {
   append,

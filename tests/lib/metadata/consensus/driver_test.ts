@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { applySliceAnswers } from "../../../../lib/metadata/limits.ts";
+import { applySliceAnswers } from "../../../../lib/metadata/consensus/applier.ts";
 import { draft } from "../../../../lib/metadata/raft/message.ts";
 import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {

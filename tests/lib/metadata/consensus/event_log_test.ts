@@ -1,7 +1,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { EventLog } from "../../../../lib/metadata/consensus/event_log.ts";
+import {
+  EventLog,
+  watchEventsMax,
+} from "../../../../lib/metadata/consensus/event_log.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { watchEventsMax } from "../../../../lib/metadata/limits.ts";
 
 Deno.test("EventLog.watch() returns the events after an index, and then new ones", async () => {
   const log = new EventLog<string>(0);

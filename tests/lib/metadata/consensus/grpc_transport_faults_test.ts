@@ -4,8 +4,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
-import { peerDialTimeoutMs } from "../../../../lib/metadata/limits.ts";
 import {
+  peerDialTimeoutMs,
   PeerLink,
   redialPolicy,
 } from "../../../../lib/metadata/consensus/peer_link.ts";

@@ -1,8 +1,10 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import type { LeaseRenewal } from "../../../../lib/metadata/consensus/lease_keeper.ts";
 import {
+  type LeaseRenewal,
   leaseRenewalsWaitingMax,
+} from "../../../../lib/metadata/consensus/lease_keeper.ts";
+import {
   leaseRenewalsWaitMs,
   leaseSweepMs,
 } from "../../../../lib/metadata/limits.ts";

@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { abortable } from "../../../../lib/base/abortable.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { commandBytesMax } from "../../../../lib/metadata/limits.ts";
 import {
-  commandBytesMax,
   proposalsWaitingMax,
   readsWaitingMax,
-} from "../../../../lib/metadata/limits.ts";
+} from "../../../../lib/metadata/consensus/requests.ts";
 import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {
   MetadataCluster,

@@ -2,12 +2,9 @@ import { assert, assertEquals, assertFalse } from "@std/assert";
 import {
   NodeLease,
   type NodeLeaseParts,
-} from "../../../../lib/metadata/consensus/node_lease.ts";
-import {
-  leaseSweepMs,
-  nodeLeaseMs,
   nodeRenewalsPerLease,
-} from "../../../../lib/metadata/limits.ts";
+} from "../../../../lib/metadata/consensus/node_lease.ts";
+import { leaseSweepMs, nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
 import {
   steadyLead,
   until,

@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
-import { RequestTable } from "../../../../lib/metadata/consensus/request_table.ts";
 import {
   requestsKeptBytesMax,
   requestsKeptMax,
-} from "../../../../lib/metadata/limits.ts";
+  RequestTable,
+} from "../../../../lib/metadata/consensus/request_table.ts";
 
 Deno.test("RequestTable keeps the answer to each request", () => {
   const table = new RequestTable();

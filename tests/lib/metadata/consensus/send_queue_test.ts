@@ -1,11 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { messageBytes } from "../../../../lib/metadata/consensus/message_codec.ts";
-import { SendQueue } from "../../../../lib/metadata/consensus/send_queue.ts";
 import {
   raftFrameBytesMax,
   raftQueueBytesMax,
   raftQueueMessagesMax,
-} from "../../../../lib/metadata/limits.ts";
+  SendQueue,
+} from "../../../../lib/metadata/consensus/send_queue.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
 import {
   append,

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
-import { isSnapshotDue } from "../../../../lib/metadata/consensus/snapshot_due.ts";
 import {
+  isSnapshotDue,
   slowLogBytes,
   slowLogMs,
-  snapshotLogBytes,
-} from "../../../../lib/metadata/limits.ts";
+} from "../../../../lib/metadata/consensus/snapshot_due.ts";
+import { snapshotLogBytes } from "../../../../lib/metadata/consensus/settings.ts";
 
 function isDue(addedBytes: number, elapsedMs: number, bytes = 0): boolean {
   const growth = { addedBytes, elapsedMs, snapshotBytes: () => bytes };

@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
-import { snapshotAttempts } from "../../../../lib/metadata/limits.ts";
+import { snapshotAttempts } from "../../../../lib/metadata/consensus/snapshot_sender.ts";
 import { snapshotOf } from "../../../fixtures/consensus/outgoing_snapshot.ts";
 import { heartbeat } from "../../../fixtures/consensus/raft_messages.ts";
 import {

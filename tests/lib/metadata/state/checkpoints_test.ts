@@ -1,9 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import {
-  checkpointBytesMax,
-  checkpointOffsetsMax,
-} from "../../../../lib/metadata/limits.ts";
+import { checkpointBytesMax } from "../../../../lib/metadata/limits.ts";
+import { checkpointOffsetsMax } from "../../../../lib/metadata/state/checkpoints.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { SaveCheckpoint } from "../../../../proto/messages/state.ts";
 import {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { groupPartitionsMax } from "../../../../lib/metadata/limits.ts";
+import { groupPartitionsMax } from "../../../../lib/metadata/state/groups.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import {
   configOf,

@@ -1,7 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import {
   historyBytesMax,
-  historyChangeBytes,
   pipelineBytesMax,
   pipelineChangesMax,
 } from "../../../../lib/metadata/limits.ts";
@@ -9,6 +8,7 @@ import { encodeCommand } from "../../../../lib/metadata/state/command.ts";
 import {
   changeText,
   earlierVersions,
+  historyChangeBytes,
   versionAt,
 } from "../../../../lib/metadata/state/history.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";

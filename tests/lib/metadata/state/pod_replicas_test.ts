@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { serviceCharsMax } from "../../../../lib/metadata/limits.ts";
+import { serviceCharsMax } from "../../../../lib/metadata/state/service_rules.ts";
 import {
   podReplicas,
   unregisteredReplicas,

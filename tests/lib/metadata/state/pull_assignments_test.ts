@@ -1,9 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import {
-  idCharsMax,
-  pullPartitionsMax,
-} from "../../../../lib/metadata/limits.ts";
+import { pullPartitionsMax } from "../../../../lib/metadata/limits.ts";
+import { idCharsMax } from "../../../../lib/metadata/state/rules.ts";
 import {
   assignmentOf,
   badPullPartitions,

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { restoreIdleMs } from "../../../../lib/metadata/limits.ts";
+import { restoreIdleMs } from "../../../../lib/metadata/state/restoring.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import {

@@ -4,15 +4,15 @@
  */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { pipelinesMax } from "../../../../lib/metadata/limits.ts";
+import { routerNodesMax } from "../../../../lib/metadata/state/nodes.ts";
+import { sidecarsMax } from "../../../../lib/metadata/state/sidecars.ts";
+import { watermarksMax } from "../../../../lib/metadata/state/watermarks.ts";
 import {
   groupMembersMax,
   groupsMax,
-  pipelinesMax,
-  routerNodesMax,
-  servicesMax,
-  sidecarsMax,
-  watermarksMax,
-} from "../../../../lib/metadata/limits.ts";
+} from "../../../../lib/metadata/state/groups.ts";
+import { servicesMax } from "../../../../lib/metadata/state/services.ts";
 import { applyCommand } from "../../../../lib/metadata/state/apply.ts";
 import { encodeCommand } from "../../../../lib/metadata/state/command.ts";
 import { Tables } from "../../../../lib/metadata/state/tables.ts";

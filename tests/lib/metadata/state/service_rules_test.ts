@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { serviceCharsMax } from "../../../../lib/metadata/limits.ts";
 import {
   badSize,
   checkedService,
   normalizedHealth,
+  serviceCharsMax,
 } from "../../../../lib/metadata/state/service_rules.ts";
 import { codecOf, type MessageInit } from "../../../../proto/codec.ts";
 import { HealthStatus } from "../../../../proto/messages/common.ts";

@@ -1,6 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { ChunkSizes } from "../../../../lib/mirror/backfill/chunk_sizes.ts";
-import { chunkBytes, chunkFirstRows } from "../../../../lib/mirror/limits.ts";
+import {
+  chunkFirstRows,
+  ChunkSizes,
+} from "../../../../lib/mirror/backfill/chunk_sizes.ts";
+import { chunkBytes } from "../../../../lib/mirror/limits.ts";
 
 Deno.test("the limit of a chunk follows the size of the rows, and grows by steps", () => {
   const after = (count: number, bytes: number, isCut = false) => {

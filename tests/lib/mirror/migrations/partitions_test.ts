@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { mirrorKeptPartitionsMax } from "../../../../lib/mirror/limits.ts";
 import {
   keepsUnnamedRows,
   keptRows,
+  mirrorKeptPartitionsMax,
   presentRows,
 } from "../../../../lib/mirror/migrations/partitions.ts";
 import {

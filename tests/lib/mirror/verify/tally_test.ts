@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import type { InspectedTable } from "../../../../lib/connector/inspection.ts";
+import type { Finding } from "../../../../lib/mirror/verify/comparison.ts";
 import {
   cutoverBusyKeysMax,
+  Tally,
   verifyRepairKeysMax,
-} from "../../../../lib/mirror/limits.ts";
-import type { Finding } from "../../../../lib/mirror/verify/comparison.ts";
-import { Tally } from "../../../../lib/mirror/verify/tally.ts";
+} from "../../../../lib/mirror/verify/tally.ts";
 
 const table = {} as InspectedTable;
 

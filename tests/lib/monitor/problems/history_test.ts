@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
-import {
-  problemRepeatsMax,
-  problemsListedMax,
-} from "../../../../lib/monitor/limits.ts";
+import { problemsListedMax } from "../../../../lib/monitor/limits.ts";
 import { listed } from "../../../../lib/monitor/problems/finding.ts";
-import { ProblemHistory } from "../../../../lib/monitor/problems/history.ts";
+import {
+  ProblemHistory,
+  problemRepeatsMax,
+} from "../../../../lib/monitor/problems/history.ts";
 import {
   beginMsOf,
   mergedReport,

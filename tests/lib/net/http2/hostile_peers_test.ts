@@ -6,9 +6,9 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import {
   answersWaitingMax,
   emptyFramesMax,
-  headerBlockFramesMax,
   streamResetsMax,
-} from "../../../../lib/net/limits.ts";
+} from "../../../../lib/net/http2/protocol/peer_limits.ts";
+import { headerBlockFramesMax } from "../../../../lib/net/http2/protocol/header_blocks.ts";
 import { installHandshakeDeadlines } from "../../../../lib/net/runtime/handshake_deadlines.ts";
 import {
   callHeaders,

@@ -1,6 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { PortCrowd } from "../../../../lib/net/http2/port_crowd.ts";
-import { surplusConnectionsMax } from "../../../../lib/net/limits.ts";
+import {
+  PortCrowd,
+  surplusConnectionsMax,
+} from "../../../../lib/net/http2/port_crowd.ts";
 
 function port() {
   const dropped: number[] = [];

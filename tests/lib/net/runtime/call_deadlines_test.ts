@@ -7,8 +7,10 @@ import { timeoutMsMax } from "../../../../lib/base/limits.ts";
 import { atTurnEnd } from "../../../../lib/base/scheduler.ts";
 import { Channel } from "../../../../lib/net/channel.ts";
 import { createServer } from "../../../../lib/net/http2/server.ts";
-import { deadlineTimerDelayMs } from "../../../../lib/net/limits.ts";
-import { afterTimeout } from "../../../../lib/net/runtime/call_deadlines.ts";
+import {
+  afterTimeout,
+  deadlineTimerDelayMs,
+} from "../../../../lib/net/runtime/call_deadlines.ts";
 import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 import {
   identityHandlers,

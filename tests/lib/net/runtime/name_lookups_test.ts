@@ -5,7 +5,7 @@
 import { promises as dns } from "node:dns";
 import { assertEquals } from "@std/assert";
 import { Channel } from "../../../../lib/net/channel.ts";
-import { nameLookupsMax } from "../../../../lib/net/limits.ts";
+import { nameLookupsMax } from "../../../../lib/net/runtime/name_lookups.ts";
 import { until } from "../../../fixtures/time/until.ts";
 
 Deno.test("grpc-js looks up a bounded number of host names at once, and the others after them", async () => {

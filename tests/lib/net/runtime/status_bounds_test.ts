@@ -1,7 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { statusBytesMax } from "../../../../lib/net/limits.ts";
-import { boundedStatus } from "../../../../lib/net/runtime/status_bounds.ts";
+import {
+  boundedStatus,
+  statusBytesMax,
+} from "../../../../lib/net/runtime/status_bounds.ts";
 import { encodeStatusDetails } from "../../../../proto/status_details.ts";
 
 /** The size of a status as it is sent. */

@@ -2,10 +2,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { statfsSync } from "node:fs";
-import { clockTrustMs } from "../../../../lib/base/limits.ts";
+import { clockTrustMs } from "../../../../lib/base/steady_clock.ts";
+import { letterErasureDelayMs } from "../../../../lib/records/dead_letters/erasing_kv.ts";
 import type { KvDeadLetters } from "../../../../lib/records/dead_letters/kv_dead_letters.ts";
 import { firstSidecarNumber } from "../../../../lib/records/dead_letters/letter_id.ts";
-import { letterErasureDelayMs } from "../../../../lib/records/limits.ts";
 import {
   filesWith,
   letter,

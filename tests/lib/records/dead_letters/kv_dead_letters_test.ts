@@ -5,12 +5,12 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import type { Clock } from "../../../../lib/base/clock.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { clockTrustMs } from "../../../../lib/base/limits.ts";
+import { clockTrustMs } from "../../../../lib/base/steady_clock.ts";
+import { letterSweepMs } from "../../../../lib/records/dead_letters/letter_expiry.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
 import { storedIdentity } from "../../../../lib/metadata/store/stored_identity.ts";
 import type { KvDeadLetters } from "../../../../lib/records/dead_letters/kv_dead_letters.ts";
 import type { OpenKvDeadLettersOptions } from "../../../../lib/records/dead_letters/open_kv_dead_letters.ts";
-import { letterSweepMs } from "../../../../lib/records/limits.ts";
 import {
   letter,
   markOf,

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { lettersOf } from "../../../../lib/records/dead_letters/letter_search.ts";
-import { letterInlineBytesMax } from "../../../../lib/records/limits.ts";
+import { letterInlineBytesMax } from "../../../../lib/records/dead_letters/letter_record.ts";
 import {
   letter,
   openLetters,

@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
-import { KeyFile } from "../../../../lib/records/dedupe/key_file.ts";
-import { entryBytes } from "../../../../lib/records/dedupe/key_table.ts";
 import {
-  dedupeChunkKeys,
   dedupeFileRetryMs,
-} from "../../../../lib/records/limits.ts";
+  KeyFile,
+} from "../../../../lib/records/dedupe/key_file.ts";
+import { entryBytes } from "../../../../lib/records/dedupe/key_table.ts";
+import { dedupeChunkKeys } from "../../../../lib/records/limits.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";
 

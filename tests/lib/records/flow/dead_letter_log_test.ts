@@ -1,8 +1,10 @@
 import { assertEquals } from "@std/assert";
 import type { LogFields } from "../../../../lib/base/log.ts";
-import { DeadLetterLog } from "../../../../lib/records/flow/dead_letter_log.ts";
+import {
+  DeadLetterLog,
+  deadLetterLogMs,
+} from "../../../../lib/records/flow/dead_letter_log.ts";
 import type { FailedRecord } from "../../../../lib/records/flow/ports.ts";
-import { deadLetterLogMs } from "../../../../lib/records/limits.ts";
 import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";
 
 Deno.test("DeadLetterLog writes one line a minute for each cause, with the number of other records", () => {

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { stageQueueBytesMax } from "../../../../lib/records/limits.ts";
+import { stageQueueBytesMax } from "../../../../lib/records/flow/flow_options.ts";
 import type { Stage } from "../../../../proto/messages/router.ts";
 import { LookupMissPolicy } from "../../../../proto/messages/router.ts";
 import {

@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { OpenWrites } from "../../../../lib/records/flow/open_writes.ts";
-import { openWritesMs } from "../../../../lib/records/limits.ts";
+import {
+  OpenWrites,
+  openWritesMs,
+} from "../../../../lib/records/flow/open_writes.ts";
 import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";
 
 Deno.test("OpenWrites notes a busy stage once, and keeps at its end only those with open calls", () => {

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import type { Random } from "../../../../lib/base/random.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
-import { replacedVersionMs } from "../../../../lib/records/limits.ts";
+import { replacedVersionMs } from "../../../../lib/records/flow/pipelines/pipeline_versions.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
 import {
   batches,

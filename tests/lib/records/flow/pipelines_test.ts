@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { removedStagesKeptMax } from "../../../../lib/records/limits.ts";
+import { removedStagesKeptMax } from "../../../../lib/records/flow/counters.ts";
 import {
   batches,
   straight,

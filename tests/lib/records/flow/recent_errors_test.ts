@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { RecentErrors } from "../../../../lib/records/flow/recent_errors.ts";
 import {
   recentErrorCharsMax,
-  recentErrorsMax,
-} from "../../../../lib/records/limits.ts";
+  RecentErrors,
+} from "../../../../lib/records/flow/recent_errors.ts";
+import { recentErrorsMax } from "../../../../lib/records/limits.ts";
 
 Deno.test("RecentErrors keeps the newest errors, and a repeated one once", () => {
   const errors = new RecentErrors();

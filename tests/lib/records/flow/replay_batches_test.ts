@@ -2,8 +2,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { UnavailablePolicy } from "@conveyor/grpc";
 import { Code } from "../../../../lib/base/errors.ts";
-import type { Replay } from "../../../../lib/records/flow/admission/replayer.ts";
-import { replayBatchBytesMax } from "../../../../lib/records/limits.ts";
+import {
+  type Replay,
+  replayBatchBytesMax,
+} from "../../../../lib/records/flow/admission/replayer.ts";
 import {
   retries,
   straight,

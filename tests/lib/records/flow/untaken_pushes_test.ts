@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { UntakenPushes } from "../../../../lib/records/flow/untaken_pushes.ts";
-import { untakenSourcesMax } from "../../../../lib/records/limits.ts";
+import {
+  UntakenPushes,
+  untakenSourcesMax,
+} from "../../../../lib/records/flow/untaken_pushes.ts";
 
 Deno.test("UntakenPushes keeps a source that goes on pushing among many wrong names", () => {
   const untaken = new UntakenPushes();

@@ -1,14 +1,12 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import {
-  conditionDepthMax,
-  patternCharsMax,
-  pipelineConditionsMax,
-} from "../../../../lib/records/limits.ts";
+import { patternCharsMax } from "../../../../lib/records/limits.ts";
 import {
   always,
   type Condition,
   ConditionCompiler,
+  conditionDepthMax,
   never,
+  pipelineConditionsMax,
 } from "../../../../lib/records/pipeline/condition.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";

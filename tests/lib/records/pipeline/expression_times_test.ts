@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { cachedZonesMax } from "../../../../lib/records/limits.ts";
+import { cachedZonesMax } from "../../../../lib/records/pipeline/expression_times.ts";
 import { environment } from "../../../../lib/records/pipeline/expression_environment.ts";
 import { inspectExpression } from "../../../../lib/records/pipeline/expression_tree.ts";
 import { checkExpressions as check } from "../../../fixtures/flow/expressions.ts";

@@ -1,12 +1,10 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { viewOf } from "../../../../lib/data/byte_writer.ts";
 import {
-  lazyHoldersMax,
-  lazyReadsMax,
-} from "../../../../lib/records/limits.ts";
-import {
   LazyHolder,
+  lazyHoldersMax,
   LazyJson,
+  lazyReadsMax,
   parsed,
 } from "../../../../lib/records/pipeline/lazy_json.ts";
 

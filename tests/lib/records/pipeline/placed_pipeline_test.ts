@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { relayBatchRecords } from "../../../../lib/records/limits.ts";
-import { placedPipeline } from "../../../../lib/records/pipeline/placed_pipeline.ts";
+import {
+  placedPipeline,
+  relayBatchRecords,
+} from "../../../../lib/records/pipeline/placed_pipeline.ts";
 import {
   edge,
   stage,

@@ -1,10 +1,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import {
-  cachedRegexesMax,
-  patternCharsMax,
-} from "../../../../lib/records/limits.ts";
+import { patternCharsMax } from "../../../../lib/records/limits.ts";
 import {
   cachedRegex,
+  cachedRegexesMax,
   compileRegex,
 } from "../../../../lib/records/pipeline/regex.ts";
 

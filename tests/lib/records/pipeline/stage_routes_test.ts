@@ -1,8 +1,10 @@
 import { assertEquals } from "@std/assert";
-import { stageRulesMax } from "../../../../lib/records/limits.ts";
 import { ConditionCompiler } from "../../../../lib/records/pipeline/condition.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
-import { RouteCompiler } from "../../../../lib/records/pipeline/stage_routes.ts";
+import {
+  RouteCompiler,
+  stageRulesMax,
+} from "../../../../lib/records/pipeline/stage_routes.ts";
 import type { StageRoutes } from "../../../../lib/records/pipeline/types.ts";
 import type { Edge, RoutingRule } from "../../../../proto/messages/router.ts";
 import { edge, rule, stage } from "../../../fixtures/flow/pipelines.ts";

@@ -1,10 +1,8 @@
 import { assertEquals } from "@std/assert";
 import {
+  cachedTextTest,
   rememberedTextCharsMax,
   rememberedTextsMax,
-} from "../../../../lib/records/limits.ts";
-import {
-  cachedTextTest,
   textPattern,
 } from "../../../../lib/records/pipeline/text_pattern.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";

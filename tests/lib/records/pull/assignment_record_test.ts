@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { doubtsMax } from "../../../../lib/records/limits.ts";
 import {
   type AssignmentRecord,
   claimed,
+  doubtsMax,
   freeAssignment,
   type InDoubtWrite,
   repaired,

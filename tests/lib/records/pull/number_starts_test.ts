@@ -1,6 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { pulledNumbersMs } from "../../../../lib/records/limits.ts";
-import { NumberStarts } from "../../../../lib/records/pull/number_starts.ts";
+import {
+  NumberStarts,
+  pulledNumbersMs,
+} from "../../../../lib/records/pull/number_starts.ts";
 import { inMemoryDirectory } from "../../../fixtures/process/memory_directory.ts";
 
 const nowMs = 1_790_000_000_000;

@@ -1,10 +1,8 @@
 /** The rules that the simulation in `tests/handover/` does not reach. */
 import { assertEquals } from "@std/assert";
+import { pullBeginMs } from "../../../../lib/records/limits.ts";
 import {
   keepAssignmentMs,
-  pullBeginMs,
-} from "../../../../lib/records/limits.ts";
-import {
   nextPhase,
   type OwnershipFacts,
   type Phase,

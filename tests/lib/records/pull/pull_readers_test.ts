@@ -1,6 +1,8 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { PullReaders } from "../../../../lib/records/pull/pull_readers.ts";
-import { pullReadersMax } from "../../../../lib/records/limits.ts";
+import {
+  PullReaders,
+  pullReadersMax,
+} from "../../../../lib/records/pull/pull_readers.ts";
 
 Deno.test("PullReaders.hasPassed() is true for another consumer's record below the highest number sent", () => {
   const readers = new PullReaders();

@@ -1,10 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
+import { ownershipsLookMs } from "../../../../lib/records/pull/ownerships.ts";
 import { ChannelPool } from "../../../../lib/net/channel_pool.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import type { LocalSource } from "../../../../lib/records/pull/local_source.ts";
-import { PullSupervisor } from "../../../../lib/records/pull/pull_supervisor.ts";
+import {
+  pullLookMs,
+  PullSupervisor,
+} from "../../../../lib/records/pull/pull_supervisor.ts";
 import { ServiceType } from "../../../../proto/messages/common.ts";
 import { adminService } from "../../../../proto/services.ts";
 import {
@@ -19,10 +23,6 @@ import {
 import { nodeNamed } from "../../../fixtures/state/machine.ts";
 import { register } from "../../../fixtures/state/services.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
-import {
-  ownershipsLookMs,
-  pullLookMs,
-} from "../../../../lib/records/limits.ts";
 import { assignmentKey } from "../../../../lib/records/pull/stored_assignment.ts";
 
 /** Runs `work` with a supervisor that pulls the source `ticks`, and a count of its pulls. */

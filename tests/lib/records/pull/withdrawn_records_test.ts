@@ -3,8 +3,8 @@ import {
   runsOf,
   type SentRecord,
   WithdrawnRecords,
+  withdrawnRecordsMax,
 } from "../../../../lib/records/pull/withdrawn_records.ts";
-import { withdrawnRecordsMax } from "../../../../lib/records/limits.ts";
 
 function sent(number: number, place: SentRecord["place"] = "held"): SentRecord {
   return { number, holder: 1, place };

@@ -8,13 +8,13 @@ import {
 } from "../../../../lib/builtin/otlp/protocol.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import type { Span } from "../../../../lib/records/flow/tracing/tracer.ts";
+import { endpointOf } from "../../../../lib/records/traces/otlp_endpoint.ts";
 import {
   spanCloseMs,
   spanExportAttemptsMax,
+  SpanExporter,
   spanExportMs,
-} from "../../../../lib/records/limits.ts";
-import { endpointOf } from "../../../../lib/records/traces/otlp_endpoint.ts";
-import { SpanExporter } from "../../../../lib/records/traces/span_exporter.ts";
+} from "../../../../lib/records/traces/span_exporter.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { freePort } from "../../../fixtures/process/free_ports.ts";
 import { until } from "../../../fixtures/time/until.ts";

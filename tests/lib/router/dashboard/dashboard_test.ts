@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
-import { tailsMax } from "../../../../lib/records/limits.ts";
+import { tailsMax } from "../../../../lib/router/handlers/tail_handler.ts";
+import { streamsMax } from "../../../../lib/router/dashboard/live_streams.ts";
 import { shownBytes } from "../../../../lib/router/dashboard/cluster_letters.ts";
 import { pageDigest } from "../../../../lib/router/dashboard/generate.ts";
-import { streamsMax } from "../../../../lib/router/dashboard/limits.ts";
 import { pageFilesDigest } from "../../../../lib/router/dashboard/page_files.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { ownerHeaders } from "../../../fixtures/routers/dashboard_login.ts";

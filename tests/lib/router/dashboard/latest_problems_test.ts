@@ -2,8 +2,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import {
   LatestProblems,
   ProblemLists,
+  problemsAgeMsMax,
 } from "../../../../lib/router/dashboard/latest_problems.ts";
-import { problemsAgeMsMax } from "../../../../lib/router/dashboard/limits.ts";
 import { problemReport } from "../../../fixtures/routers/problem_report.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 

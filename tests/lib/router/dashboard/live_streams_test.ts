@@ -1,6 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { streamsMax } from "../../../../lib/router/dashboard/limits.ts";
-import { LiveStreams } from "../../../../lib/router/dashboard/live_streams.ts";
+import {
+  LiveStreams,
+  streamsMax,
+} from "../../../../lib/router/dashboard/live_streams.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
 Deno.test("LiveStreams queues one frame for a stalled browser, and ends with its login", async () => {

@@ -5,10 +5,8 @@ import { roles } from "../../../../lib/net/access/roles.ts";
 import {
   linkMs,
   loginMs,
-  loginsMax,
-} from "../../../../lib/router/dashboard/limits.ts";
-import {
   Logins,
+  loginsMax,
   type LoginsParts,
 } from "../../../../lib/router/dashboard/logins.ts";
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { drawnEdgesMax } from "../../../../lib/router/dashboard/limits.ts";
+import { drawnEdgesMax } from "../../../../lib/router/dashboard/graph_layout.ts";
 import { shapeOf } from "../../../../lib/router/dashboard/pipeline_shape.ts";
 import { codecOf, type MessageInit } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";

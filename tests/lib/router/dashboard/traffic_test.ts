@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { historiesMax } from "../../../../lib/router/dashboard/limits.ts";
 import {
+  historiesMax,
   type Report,
   Traffic,
 } from "../../../../lib/router/dashboard/traffic.ts";

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { BackupClient } from "../../../../clients/backup_client.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
-import { restoreIdleMs } from "../../../../lib/metadata/limits.ts";
+import { restoreIdleMs } from "../../../../lib/metadata/state/restoring.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
 import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { BackupHandler } from "../../../../lib/router/handlers/backup_handler.ts";

@@ -1,12 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { checkpointBytesMax } from "../../../../lib/metadata/limits.ts";
+import { offsetsPerTurn } from "../../../../lib/router/handlers/source_offsets_answer.ts";
 import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { CheckpointHandler } from "../../../../lib/router/handlers/checkpoint_handler.ts";
-import {
-  offsetsPerTurn,
-  watermarkIdleMs,
-} from "../../../../lib/router/limits.ts";
+import { watermarkIdleMs } from "../../../../lib/router/handlers/global_watermark.ts";
 import {
   adminService,
   checkpointService,

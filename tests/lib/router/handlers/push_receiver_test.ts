@@ -3,10 +3,10 @@ import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { Outcome } from "../../../../lib/records/flow/acks/inbound_batch.ts";
 import type { SourceSession } from "../../../../lib/records/flow/admission/source_session.ts";
 import {
+  pushAnswersBytesMax,
   PushReceiver,
   type PushWire,
 } from "../../../../lib/router/handlers/push_receiver.ts";
-import { pushAnswersBytesMax } from "../../../../lib/router/limits.ts";
 import { batches, straight } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";

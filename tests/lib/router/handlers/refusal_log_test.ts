@@ -1,7 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { RefusalLog } from "../../../../lib/router/handlers/refusal_log.ts";
-import { refusalsRememberedMax } from "../../../../lib/router/limits.ts";
+import {
+  RefusalLog,
+  refusalsRememberedMax,
+} from "../../../../lib/router/handlers/refusal_log.ts";
 import type { LogFields } from "../../../../lib/base/log.ts";
 
 function logged(): { refusals: RefusalLog; lines: LogFields[] } {

@@ -1,8 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
-import { sendParts } from "../../../../lib/router/handlers/restore_parts.ts";
-import { restorePartsInFlightMax } from "../../../../lib/router/limits.ts";
+import {
+  restorePartsInFlightMax,
+  sendParts,
+} from "../../../../lib/router/handlers/restore_parts.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { inPieces } from "../../../fixtures/store/backups.ts";
 import { testSeed as seed } from "../../../fixtures/test_seed.ts";

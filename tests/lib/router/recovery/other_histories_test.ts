@@ -1,6 +1,8 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { otherHistoryLastsMs } from "../../../../lib/router/recovery/limits.ts";
-import { OtherHistories } from "../../../../lib/router/recovery/other_histories.ts";
+import {
+  OtherHistories,
+  otherHistoryLastsMs,
+} from "../../../../lib/router/recovery/other_histories.ts";
 
 Deno.test("the alert of another history lasts while refusals come, and then ends", () => {
   let atMs = 0;

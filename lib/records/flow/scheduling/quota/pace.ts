@@ -3,14 +3,19 @@
  * Finds the time between two calls that a quota allows. At each refusal the quota is used up, so the calls that pass
  * between two refusals show its rate. The stage keeps that rate, and then gets faster until the next refusal.
  */
-import {
-  paceBelievedFactor,
-  paceDoublingCalls,
-  paceHurryMax,
-  paceMsMax,
-  paceStepMax,
-  pausesInGap,
-} from "./limits.ts";
+
+/** Accepted calls in a row after which the pace has doubled. */
+const paceDoublingCalls = 24;
+/** Large calls get there up to this many times sooner. */
+const paceHurryMax = 3;
+/** A gap grows by at most this factor at a time. */
+const paceStepMax = 1.3;
+/** Beyond this many times its first value, the gap is measured again. */
+const paceBelievedFactor = 3;
+/** The first pause after a refusal is the gap divided by this. */
+const pausesInGap = 4;
+/** Longest gap between two calls. Refusals that are rarer cost nothing. */
+const paceMsMax = 5_000;
 
 export interface CountedCall {
   readonly records: number;

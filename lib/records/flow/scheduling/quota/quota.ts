@@ -4,17 +4,17 @@
  * a call, the open calls, or the work in a time. So each refusal lowers the first of these that can be its cause.
  */
 import { Ceiling } from "./ceiling.ts";
-import {
-  growthMax,
-  newTimeWeight,
-  passesAfterTooLarge,
-  passesAfterTooMany,
-  recordsForChance,
-  refusedSizeDivisor,
-  usualRefusalsMax,
-} from "./limits.ts";
+import { growthMax, refusedSizeDivisor, usualRefusalsMax } from "./limits.ts";
 import { type CountedCall, Pace } from "./pace.ts";
 import { SmallCalls } from "./small_calls.ts";
+
+/** Calls that must pass after the refusal of a call that was too large, and of one call too many. A refusal wastes no work. */
+const passesAfterTooLarge = 32;
+const passesAfterTooMany = 3;
+/** Records that must pass before a refused call is sent again at once, if that has not helped the last time. */
+const recordsForChance = 50;
+/** The weight of the latest call in the usual time of a call. */
+const newTimeWeight = 0.25;
 
 /** What a refusal is put down to. */
 export type Excess = "records" | "calls" | "chance" | "pace";

@@ -7,13 +7,15 @@
  * For example, calls of 16 records pass 10 records a second between two refusals. The next refusals cut the calls to
  * 4 records, and then to 1. If 15 records a second pass now, calls stay small. If only 2 pass, the trial has failed.
  */
-import {
-  measuredCallsMin,
-  quotaUnusedMs,
-  refusedSizeDivisor,
-  smallCallsTrialMs,
-} from "./limits.ts";
+import { refusedSizeDivisor } from "./limits.ts";
 import type { CountedCall } from "./pace.ts";
+
+/** Calls that must pass before their rate counts. */
+const measuredCallsMin = 3;
+/** Small calls that get no refusal for this time are too slow to use up the quota. */
+const quotaUnusedMs = 90_000;
+/** Time after which small calls are compared with large ones again. */
+const smallCallsTrialMs = 15 * 60_000;
 
 /** The calls that have begun and passed since a refusal. */
 interface Tally {

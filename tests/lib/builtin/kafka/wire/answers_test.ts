@@ -1,10 +1,10 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { seededRandom } from "../../../../fixtures/seeded_random.ts";
-import { kafkaReadBytes } from "../../../../../lib/builtin/kafka/limits.ts";
 import {
   Answers,
   ForeignAnswer,
+  kafkaReadBytes,
 } from "../../../../../lib/builtin/kafka/wire/answers.ts";
 
 function framed(body: Uint8Array, number: number): Buffer {

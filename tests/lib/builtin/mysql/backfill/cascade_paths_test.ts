@@ -2,8 +2,10 @@ import { assertEquals } from "@std/assert";
 import { cascadesIn } from "../../../../../lib/builtin/mysql/binlog/statement.ts";
 import { Words } from "../../../../../lib/builtin/mysql/binlog/words.ts";
 import { CascadeGraph } from "../../../../../lib/builtin/mysql/backfill/cascade_graph.ts";
-import { pathsFrom } from "../../../../../lib/builtin/mysql/backfill/cascade_paths.ts";
-import { mysqlCascadePathsMax } from "../../../../../lib/builtin/mysql/limits.ts";
+import {
+  mysqlCascadePathsMax,
+  pathsFrom,
+} from "../../../../../lib/builtin/mysql/backfill/cascade_paths.ts";
 
 const both = "on delete cascade on update cascade";
 const named = (name: string) => ({ schema: "shop", name });

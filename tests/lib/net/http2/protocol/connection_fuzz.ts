@@ -14,7 +14,7 @@ import {
 } from "../../../../../lib/net/http2/protocol/codes.ts";
 import { FrameReader } from "../../../../../lib/net/http2/protocol/frame_reader.ts";
 import { requireHead } from "../../../../../lib/net/http2/protocol/frame_rules.ts";
-import { assembledMessageBytesMax } from "../../../../../lib/net/limits.ts";
+import { assembledMessageBytesMax } from "../../../../../lib/net/http2/protocol/message_assembler.ts";
 import {
   grpcMessage,
   HeardEnd,

@@ -4,11 +4,13 @@ import {
   errorCodes,
 } from "../../../../../lib/net/http2/protocol/codes.ts";
 import {
-  answersWaitingMax,
   connectionWindowBytes,
-  emptyFramesMax,
   streamWindowBytes,
 } from "../../../../../lib/net/limits.ts";
+import {
+  answersWaitingMax,
+  emptyFramesMax,
+} from "../../../../../lib/net/http2/protocol/peer_limits.ts";
 import {
   exchange,
   grpcMessage,

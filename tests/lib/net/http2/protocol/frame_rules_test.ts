@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
-import {
-  controlFrameBytesMax,
-  frameBytesMax,
-} from "../../../../../lib/net/limits.ts";
+import { frameBytesMax } from "../../../../../lib/net/limits.ts";
 import {
   type ConnectionError,
   errorCodes,
 } from "../../../../../lib/net/http2/protocol/codes.ts";
-import { requireHead } from "../../../../../lib/net/http2/protocol/frame_rules.ts";
+import {
+  controlFrameBytesMax,
+  requireHead,
+} from "../../../../../lib/net/http2/protocol/frame_rules.ts";
 
 function fault(type: number, streamId: number, length: number) {
   try {

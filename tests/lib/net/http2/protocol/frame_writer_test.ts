@@ -1,6 +1,8 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import { FrameWriter } from "../../../../../lib/net/http2/protocol/frame_writer.ts";
-import { copiedBytesMax } from "../../../../../lib/net/limits.ts";
+import {
+  copiedBytesMax,
+  FrameWriter,
+} from "../../../../../lib/net/http2/protocol/frame_writer.ts";
 import { concat, frame } from "../../../../fixtures/net/http2_frames.ts";
 
 function written(writer: FrameWriter): number[] {

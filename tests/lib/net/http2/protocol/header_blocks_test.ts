@@ -1,14 +1,14 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import {
-  headerBlockFramesMax,
-  headerListBytesMax,
-} from "../../../../../lib/net/limits.ts";
+import { headerListBytesMax } from "../../../../../lib/net/limits.ts";
 import { HpackEncoder } from "../../../../../lib/net/http2/hpack/encoder.ts";
 import {
   ConnectionError,
   errorCodes,
 } from "../../../../../lib/net/http2/protocol/codes.ts";
-import { HeaderBlocks } from "../../../../../lib/net/http2/protocol/header_blocks.ts";
+import {
+  headerBlockFramesMax,
+  HeaderBlocks,
+} from "../../../../../lib/net/http2/protocol/header_blocks.ts";
 
 const fields = [":method", "POST", "a", "b"];
 const block = (): Uint8Array => new HpackEncoder().encode(fields).slice();

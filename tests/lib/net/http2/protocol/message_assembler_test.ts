@@ -1,8 +1,10 @@
 import type { Buffer } from "node:buffer";
 import { assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../fixtures/seeded_random.ts";
-import { MessageAssembler } from "../../../../../lib/net/http2/protocol/message_assembler.ts";
-import { assembledMessageBytesMax } from "../../../../../lib/net/limits.ts";
+import {
+  assembledMessageBytesMax,
+  MessageAssembler,
+} from "../../../../../lib/net/http2/protocol/message_assembler.ts";
 import { grpcMessage } from "../../../../fixtures/net/http2_ends.ts";
 import { concat } from "../../../../fixtures/net/http2_frames.ts";
 import { below } from "../../../../fixtures/wire/mutations.ts";

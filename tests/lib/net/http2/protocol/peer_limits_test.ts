@@ -1,12 +1,12 @@
 import { assertThrows } from "@std/assert";
+import { ConnectionError } from "../../../../../lib/net/http2/protocol/codes.ts";
 import {
   answersWaitingMax,
   emptyFramesMax,
+  PeerLimits,
   streamResetsMax,
   streamResetsPerSecond,
-} from "../../../../../lib/net/limits.ts";
-import { ConnectionError } from "../../../../../lib/net/http2/protocol/codes.ts";
-import { PeerLimits } from "../../../../../lib/net/http2/protocol/peer_limits.ts";
+} from "../../../../../lib/net/http2/protocol/peer_limits.ts";
 
 function times(count: number, act: () => void): void {
   for (let i = 0; i < count; i++) act();

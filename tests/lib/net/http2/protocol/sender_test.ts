@@ -1,7 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { Sender } from "../../../../../lib/net/http2/protocol/sender.ts";
+import {
+  Sender,
+  socketBytesMax,
+} from "../../../../../lib/net/http2/protocol/sender.ts";
 import { StreamState } from "../../../../../lib/net/http2/protocol/stream_state.ts";
-import { socketBytesMax } from "../../../../../lib/net/limits.ts";
 import { HeardEnd, HeardStream } from "../../../../fixtures/net/http2_ends.ts";
 
 const connection = new HeardEnd(true).connection;

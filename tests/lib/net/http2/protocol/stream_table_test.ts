@@ -1,7 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { closedStreamsRemembered } from "../../../../../lib/net/limits.ts";
 import { StreamState } from "../../../../../lib/net/http2/protocol/stream_state.ts";
-import { StreamTable } from "../../../../../lib/net/http2/protocol/stream_table.ts";
+import {
+  closedStreamsRemembered,
+  StreamTable,
+} from "../../../../../lib/net/http2/protocol/stream_table.ts";
 
 Deno.test("StreamTable remembers how recent streams ended", () => {
   const streams = new StreamTable(true);

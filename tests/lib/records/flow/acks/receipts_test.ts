@@ -2,9 +2,9 @@ import { assertEquals } from "@std/assert";
 import type { InboundBatch } from "../../../../../lib/records/flow/acks/inbound_batch.ts";
 import {
   type Giver,
+  partReceiptsMax,
   Receipts,
 } from "../../../../../lib/records/flow/acks/receipts.ts";
-import { partReceiptsMax } from "../../../../../lib/records/limits.ts";
 
 const [batch, later] = [{}, {}] as [InboundBatch, InboundBatch];
 const mail = { isUnrouted: false } as Giver;

@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { SeenNumbers } from "../../../../../lib/records/flow/acks/seen_numbers.ts";
-import { seenRunsMax } from "../../../../../lib/records/limits.ts";
+import {
+  SeenNumbers,
+  seenRunsMax,
+} from "../../../../../lib/records/flow/acks/seen_numbers.ts";
 
 Deno.test("a number before the first record, or in a gap, was not seen", () => {
   const seen = new SeenNumbers();

@@ -2,8 +2,8 @@ import { assertEquals } from "@std/assert";
 import {
   Credits,
   grantNow,
+  grantsKeptMax,
 } from "../../../../../lib/records/flow/admission/credits.ts";
-import { grantsKeptMax } from "../../../../../lib/records/limits.ts";
 
 Deno.test("Credits are used, and expire", () => {
   const credits = new Credits();

@@ -3,13 +3,13 @@ import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import {
   firstPositions,
   LaneBatch,
+  laneRecordsKept,
   RecordStatus,
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import type {
   RecordBuffer,
   Records,
 } from "../../../../../lib/records/flow/record_buffer.ts";
-import { laneRecordsKept } from "../../../../../lib/records/limits.ts";
 import { RecordJoin } from "../../../../../proto/record_join.ts";
 import { RecordView } from "../../../../../proto/record_view.ts";
 import {

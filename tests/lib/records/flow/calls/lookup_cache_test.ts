@@ -1,12 +1,10 @@
 import { assertEquals } from "@std/assert";
 import {
   LookupCache,
-  lookupCacheKey,
-} from "../../../../../lib/records/flow/calls/lookup_cache.ts";
-import {
   lookupCacheAnswerBytesMax,
   lookupCacheBytesMax,
-} from "../../../../../lib/records/limits.ts";
+  lookupCacheKey,
+} from "../../../../../lib/records/flow/calls/lookup_cache.ts";
 import { viewOf } from "../../../../fixtures/flow/record_buffers.ts";
 
 const answer = Uint8Array.of(1, 2);

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { gatherTurnsMax } from "../../../../../lib/records/limits.ts";
+import { gatherTurnsMax } from "../../../../../lib/records/flow/stages/gathering.ts";
 import { batches, straight } from "../../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
 import { writesAll } from "../../../../fixtures/flow/world_services.ts";

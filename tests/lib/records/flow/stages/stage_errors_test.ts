@@ -1,9 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
-import {
-  stuckCallMs,
-  tailRecordBytesMax,
-} from "../../../../../lib/records/limits.ts";
+import { tailRecordBytesMax } from "../../../../../lib/records/limits.ts";
+import { stuckCallMs } from "../../../../../lib/records/flow/stages/stage_errors.ts";
 import { through } from "../../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
 import {

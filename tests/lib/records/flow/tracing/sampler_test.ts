@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../fixtures/seeded_random.ts";
-import { Sampler } from "../../../../../lib/records/flow/tracing/sampler.ts";
 import {
   continuedTracesPerSecond,
   newTracesPerSecond,
-} from "../../../../../lib/records/limits.ts";
+  Sampler,
+} from "../../../../../lib/records/flow/tracing/sampler.ts";
 
 function context(isSampled: boolean, digit = "1"): Uint8Array {
   const flags = isSampled ? "0b" : "0a";

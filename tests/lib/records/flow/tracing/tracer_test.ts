@@ -1,7 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
-import type { Span } from "../../../../../lib/records/flow/tracing/tracer.ts";
-import { recordSpansMax } from "../../../../../lib/records/limits.ts";
+import {
+  recordSpansMax,
+  type Span,
+} from "../../../../../lib/records/flow/tracing/tracer.ts";
 import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
 import {
   edge,
