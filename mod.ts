@@ -46,31 +46,31 @@
  */
 export * from "./clients/mod.ts";
 export * from "./lib/router/mod.ts";
-export { copy } from "./lib/command/copy/copy.ts";
-export type { CopyOptions } from "./lib/command/copy/copy.ts";
-export { CopyError } from "./lib/command/copy/copy_result.ts";
+export { copy } from "./lib/cli/commands/copy/copy.ts";
+export type { CopyOptions } from "./lib/cli/commands/copy/copy.ts";
+export { CopyError } from "./lib/cli/commands/copy/copy_result.ts";
 export type {
   CopyResult,
   TargetColumn,
-} from "./lib/command/copy/copy_result.ts";
-export { chain } from "./lib/command/once/typed_chain.ts";
-export type { AsJson, Chain } from "./lib/command/once/typed_chain.ts";
-export { runOnce } from "./lib/command/once/run_once.ts";
+} from "./lib/cli/commands/copy/copy_result.ts";
+export { chain } from "./lib/cli/commands/once/typed_chain.ts";
+export type { AsJson, Chain } from "./lib/cli/commands/once/typed_chain.ts";
+export { runOnce } from "./lib/cli/commands/once/run_once.ts";
 export type {
   OncePipeline,
   OnceProgress,
   OnceResult,
   OnceStage,
   RunOnceOptions,
-} from "./lib/command/once/run_once.ts";
+} from "./lib/cli/commands/once/run_once.ts";
 export type {
   FunctionRecord,
   RecordFunction,
   ReturnedRecord,
   TransformContext,
   TransformOutput,
-} from "./lib/kit/serve_transform.ts";
-export type { SinkContext } from "./lib/kit/serve_sink.ts";
+} from "./lib/sdk/serve_transform.ts";
+export type { SinkContext } from "./lib/sdk/serve_sink.ts";
 export { Sidecar } from "./lib/sidecar/sidecar.ts";
 export type { SidecarAddresses } from "./lib/sidecar/running_sidecar.ts";
 export type {
@@ -80,4 +80,4 @@ export type {
 } from "./lib/sidecar/sidecar_options.ts";
 
 // Never called. It puts the drivers and Workers into the module graph.
-void (() => import("./lib/command/late_modules.ts"));
+void (() => import("./lib/cli/late_modules.ts"));

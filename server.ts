@@ -10,10 +10,10 @@
  *
  * @module
  */
-import { routerCommand } from "./lib/command/serve/serve.ts";
-import { runCommand } from "./lib/cli/command.ts";
+import { routerCommand } from "./lib/cli/commands/serve/serve.ts";
+import { runCommand } from "./lib/cli/process/run_server.ts";
 
 // Never called. It puts the drivers and Workers into the module graph.
-void (() => import("./lib/command/late_modules.ts"));
+void (() => import("./lib/cli/late_modules.ts"));
 
 if (import.meta.main) Deno.exit(await runCommand(routerCommand, Deno.args));

@@ -1,10 +1,13 @@
 /** Creates, downloads and restores snapshots of the replicated state. */
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
-import { backupPieceBytes } from "../lib/metadata/limits.ts";
-import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
-import { onlyItem } from "../lib/net/only_item.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
+import { backupPieceBytes } from "../lib/core/cluster/limits.ts";
+import {
+  callNames,
+  type ConnectOptions,
+} from "../lib/core/net/channel_options.ts";
+import { onlyItem } from "../lib/core/net/only_item.ts";
+import type { CallOptions } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import {
   CompressionType,

@@ -2,8 +2,8 @@
 import {
   callNames,
   refuseUnknownCallOptions,
-} from "../lib/net/channel_options.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
+} from "../lib/core/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Method } from "../proto/service.ts";
 

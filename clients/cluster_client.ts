@@ -1,6 +1,9 @@
 /** Manages the members of a cluster of routers. */
-import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
+import {
+  callNames,
+  type ConnectOptions,
+} from "../lib/core/net/channel_options.ts";
+import type { CallOptions } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   AddNodeRequest,

@@ -14,6 +14,6 @@ import "./ctl/conveyor.ts";
 // Never called. It shows all commands, drivers and Workers to `deno compile`. Deno reads them at each
 // start, so the installed command starts from the file above.
 void (() => [
-  import("../lib/command/parts.ts"),
-  import("../lib/command/late_modules.ts"),
+  import("../lib/cli/parts.ts"),
+  import("../lib/cli/late_modules.ts"),
 ]);

@@ -2,10 +2,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
-import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
-import { onlyItem } from "../lib/net/only_item.ts";
-import { reopened } from "../lib/net/reopening.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
+import {
+  callNames,
+  type ConnectOptions,
+} from "../lib/core/net/channel_options.ts";
+import { onlyItem } from "../lib/core/net/only_item.ts";
+import { reopened } from "../lib/core/net/reopening.ts";
+import type { CallOptions } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import {
   EventType,

@@ -22,6 +22,6 @@
 import { main } from "./ctl/main.ts";
 
 // Never called. It shows the drivers and Workers to `deno compile`, for commands such as `copy`.
-void (() => import("../lib/command/late_modules.ts"));
+void (() => import("../lib/cli/late_modules.ts"));
 
 if (import.meta.main) await main();

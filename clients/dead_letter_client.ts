@@ -12,11 +12,14 @@ import {
   optionNames,
   refuseUnknownOptions,
 } from "../lib/base/unknown_options.ts";
-import { withViews } from "../lib/data/plain_views.ts";
-import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
-import { onlyItem } from "../lib/net/only_item.ts";
-import { reopened } from "../lib/net/reopening.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
+import { withViews } from "../lib/core/records/plain_views.ts";
+import {
+  callNames,
+  type ConnectOptions,
+} from "../lib/core/net/channel_options.ts";
+import { onlyItem } from "../lib/core/net/only_item.ts";
+import { reopened } from "../lib/core/net/reopening.ts";
+import type { CallOptions } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   DeadLetter,

@@ -4,7 +4,7 @@
  * has no offset. So they take no numbers from a log, and need no answer from the cluster.
  */
 import { systemClock } from "../lib/base/clock.ts";
-import { freshPartitionMin } from "../lib/records/limits.ts";
+import { freshPartitionMin } from "../lib/core/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record } from "../proto/messages/common.ts";
 import type { PushConnection } from "./push_connection.ts";

@@ -1,6 +1,9 @@
 /** Reads the history of pipelines, and brings an earlier version back. */
 import { Code, ConveyorError } from "../lib/base/errors.ts";
-import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
+import {
+  callNames,
+  type ConnectOptions,
+} from "../lib/core/net/channel_options.ts";
 import type {
   GetVersionResponse,
   HistoryLine,
@@ -11,7 +14,7 @@ import type { ChangePipelineOptions } from "./pipeline_init.ts";
 import { Client } from "./client.ts";
 import { RouterChannel } from "./router_channel.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
+import type { CallOptions } from "../lib/core/net/transport.ts";
 
 const { methods } = historyService;
 const admin = adminService.methods;

@@ -1,5 +1,5 @@
 /** Turns the answers of a search into filters of ids, so that an action takes only the dead letters that were found. */
-import { letterIdsMax } from "../lib/records/limits.ts";
+import { letterIdsMax } from "../lib/core/limits.ts";
 import type { DeadLetterGroup } from "../proto/messages/dead_letters.ts";
 
 /** The ids in these groups, ascending. */

@@ -1,8 +1,8 @@
 /** Calls a lookup service, and checks that it returns one answer for each record. */
 import { requiredString } from "../lib/base/options.ts";
-import { Channel } from "../lib/net/channel.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import { Channel } from "../lib/core/net/channel.ts";
+import type { ConnectOptions } from "../lib/core/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/core/net/transport.ts";
 import type {
   BatchLookupResponse,
   Capabilities,

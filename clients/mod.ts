@@ -16,8 +16,12 @@ export type { RetryPolicy } from "../lib/base/retry.ts";
 export type {
   ClientTlsOptions,
   ConnectOptions,
-} from "../lib/net/channel_options.ts";
-export type { Answer, CallOptions, Transport } from "../lib/net/transport.ts";
+} from "../lib/core/net/channel_options.ts";
+export type {
+  Answer,
+  CallOptions,
+  Transport,
+} from "../lib/core/net/transport.ts";
 export type { Client } from "./client.ts";
 export { TransformClient } from "./transform_client.ts";
 export type {
@@ -34,8 +38,8 @@ export type {
   RecordInit,
   RecordInput,
 } from "./records.ts";
-export type { EventDate } from "../lib/data/event_date.ts";
-export type { PayloadViews } from "../lib/data/payload_views.ts";
+export type { EventDate } from "../lib/core/records/event_date.ts";
+export type { PayloadViews } from "../lib/core/records/payload_views.ts";
 export { SinkClient } from "./sink_client.ts";
 export type { WriteStreamOptions } from "./sink_client.ts";
 export { WriteError } from "./write_error.ts";
@@ -53,11 +57,11 @@ export type { PushSummary } from "./push_error.ts";
 export type { RecordOutcome } from "./push_ledger.ts";
 export type { PushOptions } from "./push_wait.ts";
 export { AckStatus } from "../proto/messages/source.ts";
-export { AdminClient } from "../lib/apply/admin_client.ts";
+export { AdminClient } from "../lib/pipelines/apply/admin_client.ts";
 export type {
   GetPipelineOptions,
   PipelineDescription,
-} from "../lib/apply/admin_client.ts";
+} from "../lib/pipelines/apply/admin_client.ts";
 export type {
   Applied,
   ChangePipelineOptions,

@@ -1,5 +1,5 @@
 /** A pipeline as a program writes it, and its message for the router. */
-import type { CallOptions } from "../lib/net/transport.ts";
+import type { CallOptions } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Edge, PipelineConfig } from "../proto/messages/router.ts";
 import { schema } from "../proto/schema.ts";

@@ -7,9 +7,9 @@ import {
 } from "../lib/base/errors.ts";
 import { log } from "../lib/base/log.ts";
 import { inTime, pause } from "../lib/base/pause.ts";
-import { isReset, mayReopen, Reopening } from "../lib/net/reopening.ts";
-import { asOversized } from "../lib/net/runtime/oversized.ts";
-import type { Transport } from "../lib/net/transport.ts";
+import { isReset, mayReopen, Reopening } from "../lib/core/net/reopening.ts";
+import { asOversized } from "../lib/core/net/runtime/oversized.ts";
+import type { Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import type { AckWaits } from "./ack_waits.ts";

@@ -1,6 +1,6 @@
 /** The error of a push whose records were not all taken. */
 import { Code, ConveyorError } from "../lib/base/errors.ts";
-import { mayPassLater } from "../lib/records/flow/acks/rejection.ts";
+import { mayPassLater } from "../lib/core/flow/acks/rejection.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
 import type { RecordInit, RecordInput } from "./records.ts";

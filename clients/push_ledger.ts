@@ -21,7 +21,7 @@ import { type SentRecords, usedNumber } from "./sent_records.ts";
 import {
   isOfLargeBatch,
   mayPassLater,
-} from "../lib/records/flow/acks/rejection.ts";
+} from "../lib/core/flow/acks/rejection.ts";
 
 /** Bytes up to which pushes share a batch. A router with a small buffer lowers it. */
 export const sharedBatchBytes = 64 * 1024;

@@ -6,17 +6,17 @@
 import { systemClock } from "../lib/base/clock.ts";
 import { AckWaits } from "./ack_waits.ts";
 import { pushBatchBytes, pushBatchRecords } from "./limits.ts";
-import { creditTtlMs } from "../lib/records/limits.ts";
+import { creditTtlMs } from "../lib/core/limits.ts";
 import { timeoutMsMax } from "../lib/base/limits.ts";
 import { backoffMs } from "../lib/base/retry.ts";
 import { resolveRetryPolicy } from "../lib/base/retry_option.ts";
 import { systemRandom } from "../lib/base/random.ts";
-import { Credits } from "../lib/records/flow/admission/credits.ts";
+import { Credits } from "../lib/core/flow/admission/credits.ts";
 import type { PushBatch, PushLedger } from "./push_ledger.ts";
 import type { PushAnswer, PushCredit, PushWire } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import type { StreamQuota, StreamSummary } from "./stream_quota.ts";
-import type { Transport } from "../lib/net/transport.ts";
+import type { Transport } from "../lib/core/net/transport.ts";
 import { nextTurn } from "../lib/base/pause.ts";
 
 /** Time without an answer after which a source client tells the router that its caller waits for acks. */

@@ -5,7 +5,7 @@ import {
   optionNames,
   refuseUnknownOptions,
 } from "../lib/base/unknown_options.ts";
-import { requireSignal } from "../lib/net/call_options.ts";
+import { requireSignal } from "../lib/core/net/call_options.ts";
 
 /** Limits the wait of `SourceClient.push` or `drain`. The records may still arrive after it. */
 export interface PushOptions {

@@ -1,5 +1,5 @@
 /** Bounds the unsettled pushes of a caller that reads a long input. */
-import { creditWindowRecords } from "../lib/records/limits.ts";
+import { creditWindowRecords } from "../lib/core/limits.ts";
 import type { AckWaits } from "./ack_waits.ts";
 import { pushBatchRecords } from "./limits.ts";
 

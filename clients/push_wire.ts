@@ -6,7 +6,7 @@ import type { MessageInit } from "../proto/codec.ts";
 import type { RecordId } from "../proto/messages/common.ts";
 import type { AckStatus } from "../proto/messages/source.ts";
 import type { PushBatch } from "./push_ledger.ts";
-import type { Transport } from "../lib/net/transport.ts";
+import type { Transport } from "../lib/core/net/transport.ts";
 
 /** The ack of one record. */
 export interface PushAck {

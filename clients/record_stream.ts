@@ -5,13 +5,13 @@
  */
 import { JoinedSignal } from "../lib/base/joined_signal.ts";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
-import { callTimeoutMs } from "../lib/net/limits.ts";
+import { callTimeoutMs } from "../lib/core/net/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import type { Method } from "../proto/service.ts";
 import type { RecordInit } from "./records.ts";
 import { RecordWindow } from "./record_window.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import type { CallOptions, Transport } from "../lib/core/net/transport.ts";
 
 /** Time for a service to end its stream after the last answer. Then the call is cancelled. */
 const streamEndTimeoutMs = 5_000;

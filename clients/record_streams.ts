@@ -4,8 +4,8 @@
  * without a commit. It also ends by itself after half as many bytes, so that its end gets through.
  */
 import { Code, ConveyorError, invalidArgument } from "../lib/base/errors.ts";
-import { isProxyReset, reopened } from "../lib/net/reopening.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import { isProxyReset, reopened } from "../lib/core/net/reopening.ts";
+import type { CallOptions, Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import { passingBytes, sharedBlockBytes } from "./limits.ts";

@@ -2,7 +2,7 @@
  * Limits the unanswered records of a stream: each record needs room at the service, and each answer
  * frees room for one more.
  */
-import { recordsInFlightMax } from "../lib/records/limits.ts";
+import { recordsInFlightMax } from "../lib/core/limits.ts";
 import { timeoutMsMax } from "../lib/base/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";

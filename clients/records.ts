@@ -1,18 +1,21 @@
 /** Records as a program gives them to a client, and gets them back. */
 import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
 import { permanent } from "../lib/base/thrown_errors.ts";
-import type { ByteWriter } from "../lib/data/byte_writer.ts";
-import { lostChange, unwatched } from "../lib/data/copy_watch.ts";
-import { type EventDate, wireEventTime } from "../lib/data/event_date.ts";
-import { UnwritableValue } from "../lib/data/json_digits.ts";
-import { writeJson } from "../lib/data/json_writer.ts";
-import { checkStrayData } from "../lib/data/output_rules.ts";
-import type { PayloadViews } from "../lib/data/payload_views.ts";
+import type { ByteWriter } from "../lib/core/records/byte_writer.ts";
+import { lostChange, unwatched } from "../lib/core/records/copy_watch.ts";
+import {
+  type EventDate,
+  wireEventTime,
+} from "../lib/core/records/event_date.ts";
+import { UnwritableValue } from "../lib/core/records/json/json_digits.ts";
+import { writeJson } from "../lib/core/records/json/json_writer.ts";
+import { checkStrayData } from "../lib/core/records/output_rules.ts";
+import type { PayloadViews } from "../lib/core/records/payload_views.ts";
 import {
   isChangedInput,
   mayLackChange,
   settled,
-} from "../lib/data/plain_views.ts";
+} from "../lib/core/records/plain_views.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,

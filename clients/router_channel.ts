@@ -16,7 +16,7 @@ import {
   invalidArgument,
   UnansweredError,
 } from "../lib/base/errors.ts";
-import { callTimeoutMs } from "../lib/net/limits.ts";
+import { callTimeoutMs } from "../lib/core/net/limits.ts";
 import { routerAttemptTimeoutMs } from "./limits.ts";
 import {
   leaderKey,
@@ -28,18 +28,21 @@ import { booleanOption } from "../lib/base/options.ts";
 import { shuffled, systemRandom } from "../lib/base/random.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Method } from "../proto/service.ts";
-import { parseAddress } from "../lib/net/address.ts";
-import { pauseCall } from "../lib/net/call.ts";
-import { requireCallOptions } from "../lib/net/call_options.ts";
-import { canceled } from "../lib/net/canceled.ts";
-import { Channel } from "../lib/net/channel.ts";
-import { type ConnectOptions, quickPings } from "../lib/net/channel_options.ts";
+import { parseAddress } from "../lib/core/net/address.ts";
+import { pauseCall } from "../lib/core/net/call.ts";
+import { requireCallOptions } from "../lib/core/net/call_options.ts";
+import { canceled } from "../lib/core/net/canceled.ts";
+import { Channel } from "../lib/core/net/channel.ts";
+import {
+  type ConnectOptions,
+  quickPings,
+} from "../lib/core/net/channel_options.ts";
 import type {
   Answer,
   CallOptions,
   StreamOptions,
   Transport,
-} from "../lib/net/transport.ts";
+} from "../lib/core/net/transport.ts";
 
 /** Routers that a client knows. More are refused, and further leaders ignored. */
 export const routersMax = 16;

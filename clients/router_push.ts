@@ -1,6 +1,6 @@
 /** Pushes through `conveyor.source.SourceRouter`, the service of routers. */
 import { systemClock } from "../lib/base/clock.ts";
-import type { Transport } from "../lib/net/transport.ts";
+import type { Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { ProducerTraits } from "../proto/messages/common.ts";
 import type { PushRequest, PushResponse } from "../proto/messages/source.ts";

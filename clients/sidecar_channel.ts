@@ -10,10 +10,14 @@ import { pause } from "../lib/base/pause.ts";
 import { systemRandom } from "../lib/base/random.ts";
 import { backoffMs } from "../lib/base/retry.ts";
 import { resolveRetryPolicy } from "../lib/base/retry_option.ts";
-import { Channel } from "../lib/net/channel.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import { reconnectBackoffMs } from "../lib/net/limits.ts";
-import type { Answer, CallOptions, Transport } from "../lib/net/transport.ts";
+import { Channel } from "../lib/core/net/channel.ts";
+import type { ConnectOptions } from "../lib/core/net/channel_options.ts";
+import { reconnectBackoffMs } from "../lib/core/net/limits.ts";
+import type {
+  Answer,
+  CallOptions,
+  Transport,
+} from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import { HealthCheckResponseServingStatus as ServingStatus } from "../proto/messages/health.ts";
 import type { Method } from "../proto/service.ts";

@@ -3,7 +3,7 @@
  * too, for sources that know no other. A record that was refused for now is sent again. Credit
  * comes by itself and does not expire.
  */
-import type { Transport } from "../lib/net/transport.ts";
+import type { Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { ProducerTraits } from "../proto/messages/common.ts";
 import {

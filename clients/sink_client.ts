@@ -5,10 +5,13 @@ import {
   optionNames,
   refuseUnknownOptions,
 } from "../lib/base/unknown_options.ts";
-import { requireCallOptions } from "../lib/net/call_options.ts";
-import { Channel } from "../lib/net/channel.ts";
-import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import { requireCallOptions } from "../lib/core/net/call_options.ts";
+import { Channel } from "../lib/core/net/channel.ts";
+import {
+  callNames,
+  type ConnectOptions,
+} from "../lib/core/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   CapacityResponse,

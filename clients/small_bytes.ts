@@ -1,5 +1,5 @@
 /** Writes payloads and keys into shared blocks, because a buffer for each costs more than its bytes. */
-import { ByteWriter } from "../lib/data/byte_writer.ts";
+import { ByteWriter } from "../lib/core/records/byte_writer.ts";
 import { sharedBlockBytes } from "./limits.ts";
 
 /** Undefined while it is in use: a `toJSON` can send records itself. */

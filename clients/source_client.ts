@@ -10,8 +10,8 @@ import { refuseUnknownOptions } from "../lib/base/unknown_options.ts";
 import {
   type ConnectOptions,
   refuseUnknownCallOptions,
-} from "../lib/net/channel_options.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
+} from "../lib/core/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordId } from "../proto/messages/common.ts";
 import { checkpointService } from "../proto/services.ts";

@@ -5,7 +5,7 @@ import { requiredObject } from "../lib/base/options.ts";
 import {
   connectNames,
   type ConnectOptions,
-} from "../lib/net/channel_options.ts";
+} from "../lib/core/net/channel_options.ts";
 import { RouterChannel } from "./router_channel.ts";
 import { RouterNotice, waitForRouter } from "./wait_for_router.ts";
 import { refuseUnknownOptions } from "../lib/base/unknown_options.ts";

@@ -1,7 +1,7 @@
 /** Reads a live sample of the records that pass a stage. */
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import { onlyItem } from "../lib/net/only_item.ts";
-import { reopened } from "../lib/net/reopening.ts";
+import type { ConnectOptions } from "../lib/core/net/channel_options.ts";
+import { onlyItem } from "../lib/core/net/only_item.ts";
+import { reopened } from "../lib/core/net/reopening.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { TailRequest, TailResponse } from "../proto/messages/tail.ts";
 import { recordTailService } from "../proto/services.ts";

@@ -1,10 +1,13 @@
 /** Calls a transform service, and checks that it returns one result for each record. */
 import { requiredObject, requiredString } from "../lib/base/options.ts";
-import { withViews } from "../lib/data/plain_views.ts";
-import { requireCallOptions } from "../lib/net/call_options.ts";
-import { Channel } from "../lib/net/channel.ts";
-import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import { withViews } from "../lib/core/records/plain_views.ts";
+import { requireCallOptions } from "../lib/core/net/call_options.ts";
+import { Channel } from "../lib/core/net/channel.ts";
+import {
+  callNames,
+  type ConnectOptions,
+} from "../lib/core/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/core/net/transport.ts";
 import type {
   Capabilities,
   ProcessBatchResponse,

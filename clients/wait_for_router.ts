@@ -7,9 +7,9 @@ import { pause } from "../lib/base/pause.ts";
 import { backoffMs } from "../lib/base/retry.ts";
 import { resolveRetryPolicy } from "../lib/base/retry_option.ts";
 import { asConveyorError, Code } from "../lib/base/errors.ts";
-import { connectTimeoutMs } from "../lib/net/limits.ts";
+import { connectTimeoutMs } from "../lib/core/net/limits.ts";
 import { systemRandom } from "../lib/base/random.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { ConnectOptions } from "../lib/core/net/channel_options.ts";
 
 /** Time without an answer after which sources and services log that they wait for their router. */
 const routerNoticeMs = 1_000;

@@ -4,8 +4,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import manifest from "../deno.json" with { type: "json" };
-import { builtins } from "../lib/builtin/connectors.ts";
-import { namesOf } from "../lib/connector/definition.ts";
+import { builtins } from "../lib/connectors/connectors.ts";
+import { namesOf } from "../lib/connectors/shared/contract/definition.ts";
 import { losesRecord } from "./fixtures/manual/limits_page.ts";
 import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
 
@@ -16,37 +16,37 @@ import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
 const layers: readonly string[] = [
   "lib/pack/",
   "clients/ctl/",
-  "lib/command/",
+  "lib/cli/(?!arguments/|settings/|process/)",
   "lib/cli/",
   "lib/sidecar/",
-  "lib/once/",
-  "lib/router/",
-  "lib/hosting/(stages|placement|addresses)/",
-  "lib/hosting/",
-  "lib/apply/",
-  "lib/plan/",
-  "lib/cutover/",
-  "lib/builtin/",
-  "lib/sql/",
-  "lib/mirror/",
-  "lib/kit/",
-  "lib/connector/",
-  "lib/function/",
-  "lib/formats/",
-  "lib/table/",
+  "lib/router/once/",
+  "lib/router/(?!hosting/)",
+  "lib/router/hosting/(stages|placement|addresses)/",
+  "lib/router/hosting/",
+  "lib/pipelines/(apply|files)/",
+  "lib/pipelines/",
+  "lib/connectors/(cutovers|\\w+/cutover/)",
+  "lib/connectors/(?!shared/)",
+  "lib/connectors/shared/sql/",
+  "lib/connectors/shared/mirror/",
+  "lib/connectors/shared/(?!formats/|column_types/)",
+  "lib/connectors/shared/formats/",
+  "lib/connectors/",
+  "lib/functions/",
+  "lib/sdk/",
   "clients/",
-  "lib/records/(pull|dead_letters|replicas|traces)/",
-  "lib/records/flow/front/",
-  "lib/records/flow/admission/",
-  "lib/records/flow/pipelines/",
-  "lib/records/flow/stages/",
-  "lib/records/flow/scheduling/",
-  "lib/records/flow/calls/",
-  "lib/records/",
-  "lib/metadata/",
-  "lib/net/",
-  "lib/monitor/",
-  "lib/data/",
+  "lib/core/(pull|dead_letters|replicas|traces)/",
+  "lib/core/flow/front/",
+  "lib/core/flow/admission/",
+  "lib/core/flow/pipelines/",
+  "lib/core/flow/stages/",
+  "lib/core/flow/scheduling/",
+  "lib/core/flow/calls/",
+  "lib/core/(?!cluster/|net/|monitoring/|records/)",
+  "lib/core/cluster/",
+  "lib/core/net/",
+  "lib/core/monitoring/",
+  "lib/core/records/",
   "proto/",
   "lib/base/",
 ];
@@ -54,14 +54,13 @@ const layerPatterns = layers.map((folder) => new RegExp(`^${folder}`));
 const entries = Object.values(manifest.exports).map((path) => path.slice(2));
 /** All files in these folders are pure. Other pure files say so in their first line. */
 const pureFolders =
-  /^lib\/(data|table|plan|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
+  /^lib\/(connectors\/shared\/column_types|pipelines\/plan|core\/(records|topology|cluster\/(raft|registry|state)|net\/http2\/(hpack|protocol)))\//;
 const pureLine = "// Pure";
 /** A plan also calls the definitions of connectors. They have no test of their own each, so they do not count as pure. */
 const definitions =
-  /^lib\/(builtin\/connector(s|_options)|connector\/(option|lookup\/lookup_checks)|mirror\/options)\.ts$/;
+  /^lib\/connectors\/(connector(s|_options)|shared\/(contract\/option|lookup\/lookup_checks|mirror\/options))\.ts$/;
 /** The connectors, and the moves between their databases. */
-const connectorCode =
-  /^lib\/(builtin\/|cutover\/(mysql\/|postgres\/|moves\.ts))/;
+const connectorCode = /^lib\/connectors\/(?!shared\/)/;
 /** These names of connectors are also plain words. They count only if code compares a name with them. */
 const plainNames = ["disk", "file", "generate", "http", "log", "stdout"];
 /** The texts outside of their folders that may name a connector, by the start of a path. */
@@ -74,19 +73,19 @@ const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
   // Mirrors store and send the types of columns by their names in PostgreSQL.
   ["lib/", /\/postgres_types\.ts"/],
   // A refusal names the buffer that a cluster can use.
-  ["lib/plan/buffer_checks.ts", /the buffer "jetstream"/],
+  ["lib/pipelines/plan/checks/buffer_checks.ts", /the buffer "jetstream"/],
   // The name of a library.
   ["lib/pack/bundling.ts", /\|postgres\|/],
   // Other uses of a product or a protocol: Deno KV's file, the first bytes of a file, the router's own spans.
-  ["lib/metadata/store/", /node:sqlite/],
-  ["lib/formats/encoding.ts", /SQLite/],
-  ["lib/records/traces/", /otlp/i],
+  ["lib/core/cluster/store/", /node:sqlite/],
+  ["lib/connectors/shared/formats/encoding.ts", /SQLite/],
+  ["lib/core/traces/", /otlp/i],
 ];
 const reExporters = [
   "mod.ts",
   "clients/mod.ts",
-  "lib/net/runtime/grpc.ts",
-  "lib/connector/connector.ts",
+  "lib/core/net/runtime/grpc.ts",
+  "lib/sdk/mod.ts",
   "lib/pack/client/mod.ts",
   "lib/router/mod.ts",
 ];
@@ -199,9 +198,9 @@ Deno.test("architecture only the lists of connectors and addresses are imported 
   assertEquals(
     faults(({ path, imports }) =>
       imports.filter(({ target }) =>
-        target.startsWith("lib/builtin/") && !connectorCode.test(path) &&
+        connectorCode.test(target) && !connectorCode.test(path) &&
         !isGenerated(path) &&
-        !/\/(connectors|connector_options|addresses)\.ts$/.test(target)
+        !/\/(connectors|connector_options|addresses|cutovers)\.ts$/.test(target)
       ).map(({ target }) => `imports ${target}`)
     ),
     [],
@@ -234,13 +233,13 @@ Deno.test("architecture no code outside of their folder names a connector", () =
   assertEquals(namedOutside.filter((each) => !used.has(each)), []);
 });
 
-Deno.test("architecture one file imports grpc-js, and only lib/net/ uses it", () => {
-  const door = "lib/net/runtime/grpc.ts";
+Deno.test("architecture one file imports grpc-js, and only lib/core/net/ uses it", () => {
+  const door = "lib/core/net/runtime/grpc.ts";
   assertEquals(
     faults(({ path, imports }) =>
       imports.filter(({ target, typeOnly }) =>
         target === "@grpc/grpc-js" && path !== door ||
-        target === door && !typeOnly && !path.startsWith("lib/net/")
+        target === door && !typeOnly && !path.startsWith("lib/core/net/")
       ).map(({ target }) => `imports ${target}`)
     ),
     [],
@@ -279,7 +278,8 @@ Deno.test("architecture pure files call only pure files, lib/base/ and proto/", 
       isPure(source)
         ? source.imports.filter(({ target, typeOnly }) =>
           target.endsWith(".ts") && !typeOnly && !callable.has(target) &&
-          !(source.path.startsWith("lib/plan/") && definitions.test(target))
+          !(source.path.startsWith("lib/pipelines/plan/") &&
+            definitions.test(target))
         ).map(({ target }) => `is pure, but imports ${target}`)
         : []
     ),
@@ -291,7 +291,7 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   const door = "lib/base/platform.ts";
   const portable = new Set(
     sources.map(({ path }) => path).filter((path) =>
-      /^(clients\/\w+|clients\/ctl\/\w+|lib\/apply\/(admin_client|files)|lib\/command\/(render|once\/run_once|copy\/copy(_result)?)|lib\/cli\/deno_launcher|lib\/connector\/connector)\.ts$/
+      /^(clients\/\w+|clients\/ctl\/\w+|lib\/pipelines\/(apply\/admin_client|files\/files)|lib\/cli\/(render|commands\/(once\/run_once|copy\/copy(_result)?)|process\/deno_launcher)|lib\/sdk\/mod)\.ts$/
         .test(
           path,
         )
@@ -320,7 +320,7 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
 Deno.test("architecture at their start, the clients and the kit load no library but grpc-js, and nothing that reads pipelines", () => {
   const loaded = new Set([
     "clients/mod.ts",
-    "lib/connector/connector.ts",
+    "lib/sdk/mod.ts",
     "lib/pack/client/mod.ts",
   ]);
   for (const path of loaded) {
@@ -331,12 +331,12 @@ Deno.test("architecture at their start, the clients and the kit load no library 
   }
   const needed = [
     /^(node:|@grpc\/grpc-js|@std\/log)/,
-    /^(proto\/|clients\/\w+\.ts|lib\/(base|data|kit|net|connector\/cursor)\/)/,
+    /^(proto\/|clients\/\w+\.ts|lib\/(base|sdk|core\/(records|net))\/)/,
     /\/limits\.ts$/,
-    /^lib\/(apply\/admin_client|connector\/connector|pack\/client\/mod)\.ts$/,
+    /^lib\/(pipelines\/apply\/admin_client|pack\/client\/mod)\.ts$/,
     // Rules that a client shares with the router.
-    /^lib\/metadata\/\w+\/(pull_assignments|rendezvous|rules)\.ts$/,
-    /^lib\/records\/.*(credits|large_record|rejection)\.ts$/,
+    /^lib\/core\/cluster\/\w+\/(pull_assignments|rendezvous|rules)\.ts$/,
+    /^lib\/core\/.*(credits|large_record|rejection)\.ts$/,
   ];
   assert(loaded.has("@grpc/grpc-js"));
   assertEquals(
@@ -393,7 +393,7 @@ Deno.test("architecture the clock and random numbers are read in one place", () 
     faults(({ path, text }) => {
       // The bundle contains clock.ts.
       if (
-        /^lib\/(base\/(clock|random)|function\/network_bundle)\.ts$/.test(path)
+        /^lib\/(base\/(clock|random)|functions\/network_bundle)\.ts$/.test(path)
       ) {
         return [];
       }
@@ -437,10 +437,12 @@ Deno.test("architecture only released_texts.ts matches the product's own sentenc
 });
 
 Deno.test("architecture a pipeline without aggregate loads only the options of it", () => {
-  const options = "lib/sql/aggregate/options.ts";
+  const options = "lib/connectors/shared/sql/aggregate/options.ts";
   // The host loads a driver `aggregate.ts` by its URL, and only for a sink with the option.
   const isOfTotals = (path: string) =>
-    /^lib\/(sql\/aggregate\/|builtin\/.*\/aggregate\.ts)/.test(path) &&
+    /^lib\/connectors\/(shared\/sql\/aggregate\/|.*\/aggregate\.ts)/.test(
+      path,
+    ) &&
     path !== options;
   assert(sources.some(({ path }) => path === options));
   assertEquals(

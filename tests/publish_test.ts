@@ -5,8 +5,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { posix } from "node:path";
 import manifest from "../deno.json" with { type: "json" };
-import { builtins } from "../lib/builtin/connectors.ts";
-import { rolesOf } from "../lib/connector/definition.ts";
+import { builtins } from "../lib/connectors/connectors.ts";
+import { rolesOf } from "../lib/connectors/shared/contract/definition.ts";
 import { lateList, lateListText } from "../lib/pack/late_modules.ts";
 import { lateModules, readSource } from "../lib/pack/package_files.ts";
 import packageJson from "../package.json" with { type: "json" };
@@ -54,7 +54,8 @@ async function modulesOf(
   return new Map(
     (modules as Module[])
       .filter(({ specifier }) =>
-        specifier.startsWith(root.href) && !specifier.includes("/lib/offline/")
+        specifier.startsWith(root.href) &&
+        !specifier.includes("/lib/base/offline/")
       )
       .map((module) => [module.specifier.slice(root.href.length), module]),
   );
@@ -91,16 +92,16 @@ Deno.test("publish: the library and the server each have every driver and Worker
   for (const entry of ["mod.ts", "server.ts"]) {
     const reached = reachedFrom([entry], true);
     assertEquals(lateModules().filter((path) => !reached.has(path)), []);
-    assert(!reached.has("lib/command/load.ts"), `${entry} hides an import`);
+    assert(!reached.has("lib/cli/load.ts"), `${entry} hides an import`);
   }
 });
 
 Deno.test("publish: an export that loads commands has each command, driver and Worker in its module graph", () => {
   const programs = Object.entries(manifest.exports).filter(([, path]) =>
-    reachedFrom([path]).has("lib/command/load.ts")
+    reachedFrom([path]).has("lib/cli/load.ts")
   );
   assertEquals(programs.map(([name]) => name), ["./conveyor", "./ctl"]);
-  const needed = ["lib/command/parts.ts", ...lateModules()];
+  const needed = ["lib/cli/parts.ts", ...lateModules()];
   for (const [name, entry] of programs) {
     const reached = reachedFrom([entry], true);
     assertEquals(needed.filter((path) => !reached.has(path)), [], name);
@@ -177,7 +178,7 @@ testOrSkip(
       ([file]) => file.slice(stage!.length),
     );
     assert(files.includes("mod.ts"));
-    assert(!said.includes("/lib/offline/"), "a stand-in is uploaded");
+    assert(!said.includes("/lib/base/offline/"), "a stand-in is uploaded");
     assertEquals(
       files.filter((file) => !file.startsWith("docs/") && !modules.has(file)),
       [],
@@ -219,7 +220,7 @@ Deno.test("publish: one install brings each library that the package imports", (
 Deno.test("publish: a Worker may read all of its modules with the permissions of -P", async () => {
   const { read } = manifest.permissions.default;
   const ofWorkers = lateModules().filter((path) =>
-    !path.startsWith("lib/command/")
+    !path.startsWith("lib/cli/commands/")
   );
   const paths = [...(await modulesOf(ofWorkers)).keys()];
   assertEquals(
@@ -231,15 +232,15 @@ Deno.test("publish: a Worker may read all of its modules with the permissions of
 Deno.test("publish: each connector has its drivers, and names the libraries that they import", () => {
   const shared = reachedFrom([
     ...exported,
-    "lib/connector/schedule/cron.ts",
-    "lib/formats/zip/format.ts",
-    "lib/formats/excel/workbook.ts",
-    "lib/formats/protobuf/messages.ts",
+    "lib/connectors/shared/schedule/cron.ts",
+    "lib/connectors/shared/formats/zip/format.ts",
+    "lib/connectors/shared/formats/excel/workbook.ts",
+    "lib/connectors/shared/formats/protobuf/messages.ts",
   ]);
   for (const connector of builtins) {
     const { name, libraries = [] } = connector;
     const paths = new Set(
-      rolesOf(connector).map((role) => `lib/builtin/${name}/${role}.ts`),
+      rolesOf(connector).map((role) => `lib/connectors/${name}/${role}.ts`),
     );
     const imported = new Set<string>();
     for (const path of paths) {

@@ -9,21 +9,21 @@ import {
   exit,
   print,
 } from "../../lib/base/platform.ts";
-import type { Command as ServerCommand } from "../../lib/cli/command.ts";
-import { complete } from "../../lib/cli/completion.ts";
+import type { Command as ServerCommand } from "../../lib/cli/process/run_server.ts";
+import { complete } from "../../lib/cli/arguments/completion.ts";
 import {
   completionAnswer,
   completionRequest,
   completionScript,
-} from "../../lib/cli/completion_scripts.ts";
-import type { Flag } from "../../lib/cli/flags.ts";
-import { endWithLauncher } from "../../lib/cli/launcher_watch.ts";
-import { flagsOf } from "../../lib/cli/resolve_config.ts";
-import type { Command } from "../../lib/command/command.ts";
-import { commands as ctlCommands } from "../../lib/command/commands.ts";
-import { globalFlags } from "../../lib/command/global_flags.ts";
-import { load } from "../../lib/command/load.ts";
-import { runCtl } from "../../lib/command/run_ctl.ts";
+} from "../../lib/cli/arguments/completion_scripts.ts";
+import type { Flag } from "../../lib/cli/arguments/flags.ts";
+import { endWithLauncher } from "../../lib/cli/process/launcher_watch.ts";
+import { flagsOf } from "../../lib/cli/settings/resolve_config.ts";
+import type { Command } from "../../lib/cli/command.ts";
+import { commands as ctlCommands } from "../../lib/cli/commands.ts";
+import { globalFlags } from "../../lib/cli/global_flags.ts";
+import { load } from "../../lib/cli/load.ts";
+import { runCtl } from "../../lib/cli/run_ctl.ts";
 
 /** A command that has settings instead of the flags of `ctl`. */
 interface Server {
@@ -37,12 +37,12 @@ const servers: readonly Server[] = [
   serverOf(
     "serve",
     "run a router, with the pipelines of a file or a folder if one is named",
-    async () => (await load("./serve/serve")).routerCommand,
+    async () => (await load("./commands/serve/serve")).routerCommand,
   ),
   serverOf(
     "sidecar",
     "run stages beside the services of a pod",
-    async () => (await load("../cli/sidecar_command")).sidecarCommand,
+    async () => (await load("./process/sidecar_command")).sidecarCommand,
   ),
 ];
 
@@ -94,9 +94,9 @@ function serverOf<Options>(
     flags: async () => flagsOf((await loadCommand()).settings),
     run: async (args) => {
       if (denoVersion === undefined) {
-        return await (await load("../cli/deno_launcher")).runInDeno();
+        return await (await load("./process/deno_launcher")).runInDeno();
       }
-      const { runCommand } = await load("../cli/command");
+      const { runCommand } = await load("./process/run_server");
       const command = await loadCommand();
       const usage = command.usage.replace(/^\S+/, `conveyor ${name}`);
       return await runCommand({ ...command, usage }, args);

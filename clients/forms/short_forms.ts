@@ -1,6 +1,6 @@
 /** Converts the short forms of a pipeline file to the fields of their messages, and back. */
 import { messageOf } from "../../lib/base/errors.ts";
-import type { Faults } from "../../lib/records/pipeline/faults.ts";
+import type { Faults } from "../../lib/core/topology/faults.ts";
 import type { Type } from "../../proto/declarations.ts";
 import type {
   ConnectorConfig,

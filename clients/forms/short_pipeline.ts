@@ -6,7 +6,7 @@
  * `{ stage_type: sink, address: { url: U } }` becomes `{ sink: { url: U } }`.
  * The edges from `a` to `b` and from `b` to `c` become `a -> b -> c`. An edge with a condition stays a mapping.
  */
-import { longForm } from "../../lib/records/pipeline/long_form.ts";
+import { longForm } from "../../lib/core/topology/long_form.ts";
 import {
   type Edge,
   type PipelineConfig,

@@ -42,7 +42,7 @@ export interface Problem {
 
 /** Data that a connector leaves out unasked. See `left_out_data.ts`. */
 export interface LeftOutData {
-  /** `hosting/stages/left_out_kinds.ts` has the text and the advice of each. */
+  /** `router/hosting/stages/left_out_kinds.ts` has the text and the advice of each. */
   readonly kind:
     | "lost_buffer"
     | "new_query_columns"

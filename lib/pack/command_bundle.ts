@@ -7,7 +7,7 @@
  */
 import { posix, relative, resolve, sep } from "node:path";
 import { build, type Plugin, stop } from "esbuild";
-import { parts } from "../command/parts.ts";
+import { parts } from "../cli/parts.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { builtins, common, libraries, licensesOf } from "./bundling.ts";
 import {
@@ -67,11 +67,9 @@ function entries(): Set<string> {
   return new Set([
     program,
     ...lateModules(),
-    ...Object.keys(parts).map((name) =>
-      posix.join("lib/command", `${name}.ts`)
-    ),
+    ...Object.keys(parts).map((name) => posix.join("lib/cli", `${name}.ts`)),
     ...sourceFiles().filter((path) =>
-      /^lib\/builtin\/\w+\/definition\.ts$/.test(path)
+      /^lib\/connectors\/\w+\/definition\.ts$/.test(path)
     ),
   ]);
 }

@@ -8,7 +8,7 @@ import { basename, posix, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import manifest from "../../deno.json" with { type: "json" };
-import { warnAboutRelease } from "../net/runtime/deno_release.ts";
+import { warnAboutRelease } from "../core/net/runtime/deno_release.ts";
 import {
   checkout,
   copyFiles,
@@ -17,7 +17,7 @@ import {
   sourceFiles,
   writeFile,
 } from "./package_files.ts";
-import { serverV8Flags } from "../cli/v8_flags.ts";
+import { serverV8Flags } from "../cli/process/v8_flags.ts";
 import { runStaged } from "./run_staged.ts";
 
 warnAboutRelease();

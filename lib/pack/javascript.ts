@@ -10,8 +10,8 @@ import { checkout, program } from "./package_files.ts";
 
 /** npm does not have the JSR packages, so their stand-ins are compiled in. */
 export const standIns: ReadonlyMap<string, string> = new Map([
-  ["@std/cli", "lib/offline/std_cli/parse_args.ts"],
-  ["@std/log", "lib/offline/std_log/mod.ts"],
+  ["@std/cli", "lib/base/offline/std_cli/parse_args.ts"],
+  ["@std/log", "lib/base/offline/std_log/mod.ts"],
 ]);
 
 const exported = Object.values(manifest.exports).map(posix.normalize);

@@ -2,7 +2,7 @@
 import { posix, resolve } from "node:path";
 import { checkout, lateModules, writeFile } from "./package_files.ts";
 
-export const lateList = "lib/command/late_modules.ts";
+export const lateList = "lib/cli/late_modules.ts";
 
 export function lateListText(): string {
   const imports = [...new Set(lateModules())].sort().map((path) =>

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { denoVersion } from "../base/platform.ts";
-import { runInDeno } from "../cli/deno_launcher.ts";
-import { packagedDeno } from "../apply/packaged_deno.ts";
+import { runInDeno } from "../cli/process/deno_launcher.ts";
+import { packagedDeno } from "../pipelines/files/packaged_deno.ts";
 
 const dist = import.meta.dirname!, program = "clients/ctl/conveyor.js";
 

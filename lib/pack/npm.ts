@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import packageJson from "../../package.json" with { type: "json" };
 import { print } from "../base/platform.ts";
-import { warnAboutRelease } from "../net/runtime/deno_release.ts";
+import { warnAboutRelease } from "../core/net/runtime/deno_release.ts";
 import { writeClient } from "./client/package.ts";
 import { writeCommand } from "./command_bundle.ts";
 import { compile } from "./javascript.ts";

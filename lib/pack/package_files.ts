@@ -23,7 +23,7 @@ export function documents(): string[] {
 
 /** The file at `path`, or all files in that folder, unless they are excluded from publishing. */
 export function filesAt(path: string): string[] {
-  if (path === "lib/offline" || manifest.publish.exclude.includes(path)) {
+  if (path === "lib/base/offline" || manifest.publish.exclude.includes(path)) {
     return [];
   }
   if (Deno.statSync(resolve(checkout, path)).isFile) return [path];

@@ -6,8 +6,8 @@ import { resolve } from "node:path";
 import {
   type JsonSchema,
   referencePattern,
-} from "../command/pipeline_file/connector_schema.ts";
-import { pipelineSchema } from "../command/pipeline_file/pipeline_schema.ts";
+} from "../cli/commands/pipeline_file/connector_schema.ts";
+import { pipelineSchema } from "../cli/commands/pipeline_file/pipeline_schema.ts";
 import { fieldName } from "../../clients/forms/form_names.ts";
 import { checkout, readSource, writeFile } from "./package_files.ts";
 

@@ -1,14 +1,14 @@
 /**
- * Bundles the two threads of a function's process into lib/function/sandbox_bundle.ts, and the Worker
+ * Bundles the two threads of a function's process into lib/functions/sandbox_bundle.ts, and the Worker
  * for `hosts` and `every` into network_bundle.ts. `deno task sandbox` runs it. The programs travel in a module, so that process reads no file, and is the same
  * from a checkout, JSR, npm or a compiled binary.
  */
 import { posix, resolve } from "node:path";
 import { checkout, readSource, writeFile } from "./package_files.ts";
 
-const watch = "lib/function/sandbox/watch.ts";
-const worker = "lib/function/sandbox/worker.ts";
-const network = "lib/function/sandbox/network/worker.ts";
+const watch = "lib/functions/sandbox/watch.ts";
+const worker = "lib/functions/sandbox/worker.ts";
+const network = "lib/functions/sandbox/network/worker.ts";
 
 /** The paths of all files in the bundles. */
 export function sandboxFiles(): string[] {
@@ -48,13 +48,13 @@ const head = `\
 
 if (import.meta.main) {
   writeFile(
-    resolve(checkout, "lib/function/network_bundle.ts"),
+    resolve(checkout, "lib/functions/network_bundle.ts"),
     `${head}\nexport const networkProgram: string = ${await bundle(
       network,
     )};\n`,
   );
   writeFile(
-    resolve(checkout, "lib/function/sandbox_bundle.ts"),
+    resolve(checkout, "lib/functions/sandbox_bundle.ts"),
     `${head}
 /** The result of sandboxDigest() when this was made. */
 export const bundleDigest = "${await sandboxDigest()}";

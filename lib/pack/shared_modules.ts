@@ -8,7 +8,7 @@
  * becomes
  *
  *   function settled() {}
- *   const { settled: settled$ } = firstCopy("HASH lib/data/plain_views.js", { settled });
+ *   const { settled: settled$ } = firstCopy("HASH lib/core/records/plain_views.js", { settled });
  *   export { settled$ as settled };
  *
  * The hash covers all shared modules, so packages share either all of them or none.
@@ -22,7 +22,7 @@ import { clientEntry, readSource } from "./package_files.ts";
 export const firstCopyModule = "lib/pack/first_copy.ts";
 
 /** These modules of the clients are shared, with all that they import. */
-const roots = /^lib\/(data\/|base\/log\.ts)/;
+const roots = /^lib\/(core\/records\/|base\/log\.ts)/;
 const listed = /^export \{ (\w+(?:, \w+)*),? \};/gm;
 const declared =
   /^export (?=(?:class|const|var|(?:async )?function\*?) (\w+))/gm;

@@ -5,7 +5,7 @@
 import { resolve } from "node:path";
 import { checkout, filesAt, readSource, writeFile } from "./package_files.ts";
 
-export const templatesPath = "lib/command/init/templates.ts";
+export const templatesPath = "lib/cli/commands/init/templates.ts";
 
 export function templatesModule(): string {
   const sections = readSource("docs/tasks/recipes.md").split(/^## /m).slice(1);

@@ -6,8 +6,8 @@ import {
   otherRouters,
   routerCallee,
   type RouterPlace,
-} from "../metadata/consensus/other_routers.ts";
-import { ChannelPool } from "../net/channel_pool.ts";
+} from "../core/cluster/consensus/other_routers.ts";
+import { ChannelPool } from "../core/net/channel_pool.ts";
 import type { SidecarQuestion } from "./ask_sidecars.ts";
 
 export interface RouterAnswer {

@@ -2,12 +2,12 @@
  * Asks many sidecars the same question. Each sidecar knows only its own records, and a router knows
  * all sidecars.
  */
-import type { Dial } from "../net/rpc/dial.ts";
+import type { Dial } from "../core/net/rpc/dial.ts";
 import type { Sidecar } from "../../proto/messages/state.ts";
 import type { Method } from "../../proto/service.ts";
 import { asConveyorError, type ConveyorError } from "../base/errors.ts";
 import { sidecarsAskedAtOnce } from "./limits.ts";
-import { ChannelPool } from "../net/channel_pool.ts";
+import { ChannelPool } from "../core/net/channel_pool.ts";
 
 /** One question to many sidecars. */
 export interface SidecarQuestion {

@@ -14,22 +14,22 @@ import { inTime } from "../base/pause.ts";
 import {
   otherRouters,
   type RouterPlace,
-} from "../metadata/consensus/other_routers.ts";
+} from "../core/cluster/consensus/other_routers.ts";
 import {
   outlineOf,
   type PipelineOutline,
-} from "../metadata/state/pipeline_outline.ts";
-import type { State } from "../metadata/state/state.ts";
-import type { ChannelPool } from "../net/channel_pool.ts";
-import type { Dial } from "../net/rpc/dial.ts";
-import { isProgressOf } from "../records/flow/admission/progress_name.ts";
-import type { ProducersPort } from "../records/flow/flow_context.ts";
-import { mayAsk } from "../metadata/state/sidecar_reach.ts";
+} from "../core/cluster/state/pipeline_outline.ts";
+import type { State } from "../core/cluster/state/state.ts";
+import type { ChannelPool } from "../core/net/channel_pool.ts";
+import type { Dial } from "../core/net/rpc/dial.ts";
+import { isProgressOf } from "../core/flow/admission/progress_name.ts";
+import type { ProducersPort } from "../core/flow/flow_context.ts";
+import { mayAsk } from "../core/cluster/state/sidecar_reach.ts";
 import { askSidecars } from "./ask_sidecars.ts";
 import {
   type ClusterProducers,
   dataPlaneService,
-} from "./handlers/data_plane_handler.ts";
+} from "./handlers/source/data_plane_handler.ts";
 
 /** Time for another router to report a producer. Longer than a ping may take. */
 const producersAskTimeoutMs = 2_500;

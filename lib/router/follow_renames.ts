@@ -1,7 +1,7 @@
 /** A rename can give a pipeline to another team. So each change of a pipeline checks the open streams again. */
-import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
-import type { StateEvent } from "../metadata/state/types.ts";
-import type { Guard } from "../net/access/guard.ts";
+import type { ReplicatedState } from "../core/cluster/consensus/replicated_state.ts";
+import type { StateEvent } from "../core/cluster/state/types.ts";
+import type { Guard } from "../core/net/access/guard.ts";
 import { isBehind } from "./pipeline_supervisor.ts";
 
 export function followRenames(

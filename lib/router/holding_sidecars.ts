@@ -5,12 +5,12 @@
 import { rawMethod } from "../../proto/service.ts";
 import { checkpointService } from "../../proto/services.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
-import type { NamedState } from "../metadata/state/name_facts.ts";
-import { sidecarsToAsk } from "../metadata/state/sidecar_reach.ts";
-import type { Dial } from "../net/rpc/dial.ts";
-import { hiddenName } from "../net/access/shown_sentences.ts";
+import type { NamedState } from "../core/cluster/state/name_facts.ts";
+import { sidecarsToAsk } from "../core/cluster/state/sidecar_reach.ts";
+import type { Dial } from "../core/net/rpc/dial.ts";
+import { hiddenName } from "../core/net/access/shown_sentences.ts";
 import { askSidecars } from "./ask_sidecars.ts";
-import type { HoldingSidecars } from "./handlers/checkpoint_handler.ts";
+import type { HoldingSidecars } from "./handlers/checkpoint/checkpoint_handler.ts";
 import { activityTimeoutMs } from "./limits.ts";
 
 const method = rawMethod(checkpointService.methods.skipRefusedRecords);

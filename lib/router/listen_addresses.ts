@@ -13,7 +13,7 @@ import {
   defaultHost,
   type Exposed,
   type Protection,
-} from "../net/access/exposure.ts";
+} from "../core/net/access/exposure.ts";
 
 export interface ListenAddresses {
   readonly grpcAddr: string;

@@ -13,16 +13,16 @@ export type {
   RouterSettings,
 } from "./router_options.ts";
 export type { RouterAddresses } from "./router_addresses.ts";
-export type { ConsensusOptions } from "../metadata/consensus/settings.ts";
-export type { FlowOptions } from "../records/flow/flow_options.ts";
+export type { ConsensusOptions } from "../core/cluster/consensus/settings.ts";
+export type { FlowOptions } from "../core/flow/flow_options.ts";
 export type {
   RpcServerOptions,
   ServerTlsOptions,
-} from "../net/rpc/server_options.ts";
-export type { AccessOptions } from "../net/access/access.ts";
-export type { Renewal } from "../net/access/guard.ts";
-export { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
-export type { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
-export type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
-export type { CallContext } from "../net/rpc/handler.ts";
-export type { ConnectorGrants } from "../hosting/stages/grants.ts";
+} from "../core/net/rpc/server_options.ts";
+export type { AccessOptions } from "../core/net/access/access.ts";
+export type { Renewal } from "../core/net/access/guard.ts";
+export { SidecarCoordinatorImpl } from "./handlers/sidecar/sidecar_coordinator.ts";
+export type { LeaseKeeper } from "../core/cluster/consensus/lease_keeper.ts";
+export type { ReplicatedState } from "../core/cluster/consensus/replicated_state.ts";
+export type { CallContext } from "../core/net/rpc/handler.ts";
+export type { ConnectorGrants } from "./hosting/stages/grants.ts";

@@ -1,8 +1,8 @@
 /** A file with the stages that have unwatched writes open. If it is there at a start, the last run has got no answers. */
 import { rmSync, writeFileSync } from "node:fs";
 import { log } from "../base/log.ts";
-import { readFile } from "../metadata/store/replace_file.ts";
-import { warnOfLateWrite } from "../records/pull/repairs.ts";
+import { readFile } from "../core/cluster/store/replace_file.ts";
+import { warnOfLateWrite } from "../core/pull/repairs.ts";
 
 /** Warns of the stages of the last run. Resolves with the function that notes those of this one. */
 export async function openWritesIn(

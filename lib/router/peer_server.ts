@@ -8,7 +8,7 @@ import {
   type Permits,
   processPermits,
 } from "../base/permissions.ts";
-import type { RpcServer } from "../net/rpc/server.ts";
+import type { RpcServer } from "../core/net/rpc/server.ts";
 
 export class PeerServer {
   readonly #server: Pick<RpcServer, "listen">;

@@ -8,19 +8,19 @@ import type { Clock } from "../base/clock.ts";
 import { Code, hasCode } from "../base/errors.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import type { Scheduler } from "../base/scheduler.ts";
-import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
-import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
-import type { StateEvent } from "../metadata/state/types.ts";
-import { runnable } from "../plan/compile.ts";
-import { storedPlan } from "../plan/stored_plan.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
-import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import { warnOfDisabled } from "../hosting/stages/hosted_lifecycle.ts";
+import type { ReplicatedState } from "../core/cluster/consensus/replicated_state.ts";
+import { hostedCountIn } from "../core/cluster/state/pipeline_outline.ts";
+import type { StateEvent } from "../core/cluster/state/types.ts";
+import { runnable } from "../pipelines/plan/compile.ts";
+import { storedPlan } from "../pipelines/plan/stored_plan.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
+import { runnablePipeline } from "../core/flow/pipelines/runnable_pipeline.ts";
+import { warnOfDisabled } from "./hosting/stages/hosted_lifecycle.ts";
 import { offsetLookupTimeoutMs } from "./limits.ts";
 import {
   changedRegistrations,
   changedServiceNames,
-} from "../metadata/state/changed_services.ts";
+} from "../core/cluster/state/changed_services.ts";
 
 /** Time to prepare pipelines before other work gets its turn. */
 export const pipelinesSliceMs = 5;

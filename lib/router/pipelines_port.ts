@@ -1,14 +1,14 @@
 /** Passes changes of pipelines and services from the supervisor to the parts of a router. */
-import type { Flow } from "../records/flow/front/flow.ts";
-import type { AddressedSources } from "../hosting/addresses/addressed_sources.ts";
-import type { DedupeFiles } from "../hosting/stages/dedupe_files.ts";
-import type { HostedStages } from "../hosting/stages/hosted_stages.ts";
-import type { StagePlaces } from "../hosting/placement/stage_places.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
+import type { AddressedSources } from "./hosting/addresses/addressed_sources.ts";
+import type { DedupeFiles } from "./hosting/stages/dedupe_files.ts";
+import type { HostedStages } from "./hosting/stages/hosted_stages.ts";
+import type { StagePlaces } from "./hosting/placement/stage_places.ts";
 import type { PipelinesPort } from "./pipeline_supervisor.ts";
-import type { PulledStages } from "../records/pull/pulled_stages.ts";
-import type { PullSupervisor } from "../records/pull/pull_supervisor.ts";
+import type { PulledStages } from "../core/pull/pulled_stages.ts";
+import type { PullSupervisor } from "../core/pull/pull_supervisor.ts";
 import type { StateDirectory } from "./service_directory.ts";
-import { rewoundSource } from "../hosting/stages/rewind_requests.ts";
+import { rewoundSource } from "./hosting/stages/rewind_requests.ts";
 
 /** The parts to notify. Each comes before the parts that depend on it. */
 export interface PipelineParts {

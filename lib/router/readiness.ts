@@ -3,9 +3,9 @@
  * orchestrator and a load balancer never disagree.
  */
 import { systemScheduler, type Timers } from "../base/scheduler.ts";
-import type { DiskState } from "../metadata/consensus/disk_watch.ts";
-import type { Metadata } from "../metadata/consensus/metadata.ts";
-import type { Health } from "../net/rpc/health.ts";
+import type { DiskState } from "../core/cluster/consensus/disk_watch.ts";
+import type { Metadata } from "../core/cluster/consensus/metadata.ts";
+import type { Health } from "../core/net/rpc/health.ts";
 
 type Disk = Pick<DiskState, "isOutpaced" | "onChange">;
 

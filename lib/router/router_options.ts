@@ -1,5 +1,5 @@
 /**
- * Checks the options of a router and fills in the defaults. lib/cli has read flags, variables
+ * Checks the options of a router and fills in the defaults. lib/cli/settings has read flags, variables
  * and files before; here all options are checked, whatever their origin.
  */
 import { isLocalAddress } from "../base/address_forms.ts";
@@ -13,53 +13,53 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
-import { stateFolders } from "../connector/files/router_files.ts";
-import type { LocalRun } from "../hosting/stages/remote_driver.ts";
+import { stateFolders } from "../connectors/shared/files/router_files.ts";
+import type { LocalRun } from "./hosting/stages/remote_driver.ts";
 import {
   type ConsensusOptions,
   type ConsensusSettings,
   resolveConsensusOptions,
-} from "../metadata/consensus/settings.ts";
+} from "../core/cluster/consensus/settings.ts";
 import {
   leaseTtlMsMin,
   nodeLeaseMs,
   nodeLeaseMsMax,
-} from "../metadata/limits.ts";
-import type { Access, AccessOptions } from "../net/access/access.ts";
-import { Guard } from "../net/access/guard.ts";
+} from "../core/cluster/limits.ts";
+import type { Access, AccessOptions } from "../core/net/access/access.ts";
+import { Guard } from "../core/net/access/guard.ts";
 import type {
   ClientTlsOptions,
   ConnectOptions,
-} from "../net/channel_options.ts";
-import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
-import type { Dial } from "../net/rpc/dial.ts";
+} from "../core/net/channel_options.ts";
+import { drainTimeoutMs, messageBytesMax } from "../core/net/limits.ts";
+import type { Dial } from "../core/net/rpc/dial.ts";
 import {
   resolveRpcServerOptions,
   rpcServerNames,
   type RpcServerOptions,
-} from "../net/rpc/server_options.ts";
+} from "../core/net/rpc/server_options.ts";
 import {
   type FlowOptions,
   resolveFlowOptions,
-} from "../records/flow/flow_options.ts";
-import type { ServiceInstance } from "../records/flow/ports.ts";
+} from "../core/flow/flow_options.ts";
+import type { ServiceInstance } from "../core/flow/ports.ts";
 import {
   anyHosts,
   type FirstMember,
   founderUrls,
   joinUrls,
   membersOf,
-} from "./first_members.ts";
-import type { ConnectorWorkers } from "../hosting/stages/connector_workers.ts";
+} from "./members/first_members.ts";
+import type { ConnectorWorkers } from "./hosting/stages/connector_workers.ts";
 import {
   type ConnectorGrants,
   grantNames,
   Grants,
-} from "../hosting/stages/grants.ts";
+} from "./hosting/stages/grants.ts";
 import {
   defaultBounds,
   type HostedBounds,
-} from "../hosting/stages/hosted_bounds.ts";
+} from "./hosting/stages/hosted_bounds.ts";
 import {
   removeAfterMs,
   removeAfterMsMin,
@@ -68,7 +68,7 @@ import {
 import {
   type OnLateWrite,
   onLateWrites,
-} from "../hosting/stages/on_late_write.ts";
+} from "./hosting/stages/on_late_write.ts";
 import { exposedAddresses, listenAddresses } from "./listen_addresses.ts";
 import type { FilesState } from "./router_parts.ts";
 import { optionNames, refuseUnknownOptions } from "../base/unknown_options.ts";

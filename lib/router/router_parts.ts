@@ -2,11 +2,11 @@
  * The inside of a started router. It is not in RouterServer, because the public types must compile
  * without the types of Deno.
  */
-import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
-import type { Plan } from "../plan/plan.ts";
-import type { AdminHandler } from "./handlers/admin_handler.ts";
-import type { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
-import type { Grants } from "../hosting/stages/grants.ts";
+import type { ReplicatedState } from "../core/cluster/consensus/replicated_state.ts";
+import type { Plan } from "../pipelines/plan/plan.ts";
+import type { AdminHandler } from "./handlers/admin/admin_handler.ts";
+import type { SidecarCoordinatorImpl } from "./handlers/sidecar/sidecar_coordinator.ts";
+import type { Grants } from "./hosting/stages/grants.ts";
 
 /** What a command in the router's own process can use. It needs no token. */
 export interface RouterParts {

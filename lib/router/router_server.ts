@@ -4,15 +4,15 @@
  */
 import { requireCertificateCheck } from "../base/certificate_check.ts";
 import type { Pipeline } from "../../clients/forms/pipeline.ts";
-import type { FilePipeline } from "../apply/pipeline_file.ts";
-import type { RequireGrant } from "../apply/setting_references.ts";
+import type { FilePipeline } from "../pipelines/files/pipeline_file.ts";
+import type { RequireGrant } from "../pipelines/files/setting_references.ts";
 import type { Applied } from "../../clients/pipeline_init.ts";
 import { listenerUrl } from "../base/address_forms.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { requireDeno } from "../base/platform.ts";
-import type { Renewal } from "../net/access/guard.ts";
-import { warnAboutRelease } from "../net/runtime/deno_release.ts";
-import type { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
+import type { Renewal } from "../core/net/access/guard.ts";
+import { warnAboutRelease } from "../core/net/runtime/deno_release.ts";
+import type { SidecarCoordinatorImpl } from "./handlers/sidecar/sidecar_coordinator.ts";
 import {
   type ResolvedRouterOptions,
   resolveRouterOptions,
@@ -89,7 +89,7 @@ export class RouterServer implements AsyncDisposable {
    */
   async apply(pipeline: Pipeline | string): Promise<Applied> {
     const outcomes = await this.#apply(async (requireGrant) => {
-      const { loadGiven } = await import("../apply/pipeline_file.ts");
+      const { loadGiven } = await import("../pipelines/files/pipeline_file.ts");
       return [await loadGiven(pipeline, requireGrant)];
     });
     return Object.values(outcomes)[0]!;
@@ -104,7 +104,9 @@ export class RouterServer implements AsyncDisposable {
     pipelines: readonly (Pipeline | string)[] | string,
   ): Promise<{ readonly [pipelineId: string]: Applied }> {
     return this.#apply(async (requireGrant) => {
-      const { loadAllGiven } = await import("../apply/given_pipelines.ts");
+      const { loadAllGiven } = await import(
+        "../pipelines/files/given_pipelines.ts"
+      );
       return await loadAllGiven(pipelines, requireGrant);
     });
   }

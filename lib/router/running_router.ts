@@ -8,18 +8,18 @@ import { listenerUrl } from "../base/address_forms.ts";
 import { systemClock } from "../base/clock.ts";
 import { log } from "../base/log.ts";
 import { inTime, pause } from "../base/pause.ts";
-import { isRecovered } from "../metadata/consensus/lineage.ts";
-import { openKvStore } from "../metadata/store/open_kv_store.ts";
-import type { HttpContent } from "../monitor/http_server.ts";
-import { guardedServer } from "../net/access/guarded_server.ts";
-import type { ServiceHost } from "../net/rpc/handler.ts";
-import type { RpcServer } from "../net/rpc/server.ts";
+import { isRecovered } from "../core/cluster/consensus/lineage.ts";
+import { openKvStore } from "../core/cluster/store/open_kv_store.ts";
+import type { HttpContent } from "../core/monitoring/http_server.ts";
+import { guardedServer } from "../core/net/access/guarded_server.ts";
+import type { ServiceHost } from "../core/net/rpc/handler.ts";
+import type { RpcServer } from "../core/net/rpc/server.ts";
 import type { DashboardParts } from "./dashboard/dashboard.ts";
-import type { FlowActivity } from "./flow_activity.ts";
+import type { FlowActivity } from "./status/flow_activity.ts";
 import {
   dashboardLinks,
   type ServedDashboard,
-} from "./handlers/dashboard_links.ts";
+} from "./handlers/admin/dashboard_links.ts";
 import type { RouterAddresses } from "./router_addresses.ts";
 import type { RouterParts } from "./router_parts.ts";
 import {
@@ -28,8 +28,8 @@ import {
   withPresence,
 } from "./members/start_as_member.ts";
 import { advertised } from "./listen_addresses.ts";
-import { becomeMember, type Membership } from "./membership.ts";
-import { OwnAddress } from "./own_address.ts";
+import { becomeMember, type Membership } from "./members/membership.ts";
+import { OwnAddress } from "./members/own_address.ts";
 import { OwnerGate } from "./owner/owner_gate.ts";
 import { OwnerToken } from "./owner/owner_token.ts";
 import { PeerServer } from "./peer_server.ts";
@@ -46,12 +46,12 @@ import {
   type ResolvedRouterOptions,
   socketsOf,
 } from "./router_options.ts";
-import { StartChecks } from "./start_checks.ts";
-import { type StartedNode, startNode } from "./start_node.ts";
-import { type StartedRecords, startRecords } from "./start_records.ts";
-import { nameFactsOf } from "../metadata/state/name_facts.ts";
-import { startServices } from "./start_services.ts";
-import { StartedParts } from "./started_parts.ts";
+import { StartChecks } from "./start/start_checks.ts";
+import { type StartedNode, startNode } from "./start/start_node.ts";
+import { type StartedRecords, startRecords } from "./start/start_records.ts";
+import { nameFactsOf } from "../core/cluster/state/name_facts.ts";
+import { startServices } from "./start/start_services.ts";
+import { StartedParts } from "./start/started_parts.ts";
 import { invalidPipelines } from "./problems/process_finders.ts";
 import { followRenames } from "./follow_renames.ts";
 

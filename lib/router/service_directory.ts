@@ -12,11 +12,14 @@ import type {
   ServiceDirectory,
   ServiceInstance,
   SinkPort,
-} from "../records/flow/ports.ts";
+} from "../core/flow/ports.ts";
 import type { Random } from "../base/random.ts";
-import { routerListings } from "../metadata/state/listings.ts";
-import { groupIdsOf, type PodState } from "../metadata/state/pod_replicas.ts";
-import type { ChannelPool } from "../net/channel_pool.ts";
+import { routerListings } from "../core/cluster/state/listings.ts";
+import {
+  groupIdsOf,
+  type PodState,
+} from "../core/cluster/state/pod_replicas.ts";
+import type { ChannelPool } from "../core/net/channel_pool.ts";
 import type { CallsInFlight } from "./calls_in_flight.ts";
 import { ReplicaDirectory } from "./replicas/replica_directory.ts";
 

@@ -9,24 +9,27 @@ import type {
 import type { Pipeline } from "../../proto/messages/state.ts";
 import { sidecarDataService } from "../../proto/services.ts";
 import { requiredString } from "../base/options.ts";
-import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
+import type { ReplicatedState } from "../core/cluster/consensus/replicated_state.ts";
 import {
   isSelected,
   type Listing,
   ofType,
   podListing,
   routerListings,
-} from "../metadata/state/listings.ts";
+} from "../core/cluster/state/listings.ts";
 import {
   outlineOf,
   type StageOutline,
-} from "../metadata/state/pipeline_outline.ts";
-import { podReplicas, type PodState } from "../metadata/state/pod_replicas.ts";
-import type { State } from "../metadata/state/state.ts";
-import type { Reach } from "../net/access/reach.ts";
-import type { ServiceHost } from "../net/rpc/handler.ts";
-import { hasRouterWork } from "../plan/pod_stages.ts";
-import { configOf } from "../plan/stored_plan.ts";
+} from "../core/cluster/state/pipeline_outline.ts";
+import {
+  podReplicas,
+  type PodState,
+} from "../core/cluster/state/pod_replicas.ts";
+import type { State } from "../core/cluster/state/state.ts";
+import type { Reach } from "../core/net/access/reach.ts";
+import type { ServiceHost } from "../core/net/rpc/handler.ts";
+import { hasRouterWork } from "../pipelines/plan/pod_stages.ts";
+import { configOf } from "../pipelines/plan/stored_plan.ts";
 import { mayCall } from "./replicas/pod_directory.ts";
 
 type NeedsState = PodState & Pick<State, "pipelines" | "sourceIdsOf">;

@@ -5,7 +5,7 @@
  */
 import { pushService } from "../../proto/services.ts";
 import { abortable } from "../base/abortable.ts";
-import { readable } from "../router/handlers/batch_in.ts";
+import { readable } from "../router/handlers/source/batch_in.ts";
 
 const { request, response } = pushService.methods.pushRecords;
 

@@ -16,18 +16,18 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import type { Scheduler } from "../base/scheduler.ts";
-import { hasRouterWork } from "../plan/pod_stages.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
-import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import { assumedKey } from "../records/pipeline/assumed_key.ts";
+import { hasRouterWork } from "../pipelines/plan/pod_stages.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
+import { runnablePipeline } from "../core/flow/pipelines/runnable_pipeline.ts";
+import { assumedKey } from "../core/topology/assumed_key.ts";
 import {
   compilePipeline,
   type PipelineResult,
   withStages,
-} from "../records/pipeline/pipeline.ts";
-import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
-import type { CompiledStage } from "../records/pipeline/types.ts";
-import type { NameFacts } from "../net/access/reach.ts";
+} from "../core/topology/pipeline.ts";
+import { placedPipeline } from "../core/topology/placed_pipeline.ts";
+import type { CompiledStage } from "../core/topology/types.ts";
+import type { NameFacts } from "../core/net/access/reach.ts";
 import { factsOfPod } from "./pod_facts.ts";
 import type { RoutingTable } from "./routing_table.ts";
 

@@ -33,7 +33,7 @@ import { systemRandom } from "../base/random.ts";
 import { backoffMs } from "../base/retry.ts";
 import { resolveRetryPolicy } from "../base/retry_option.ts";
 import { durationOf, msOf } from "../base/wire_time.ts";
-import { leaseTtlMsMin, leaseTtlPerHeartbeat } from "../metadata/limits.ts";
+import { leaseTtlMsMin, leaseTtlPerHeartbeat } from "../core/cluster/limits.ts";
 import { isReplaced } from "../router/handlers/is_replaced.ts";
 import type { AssignedPipelines } from "./assigned_pipelines.ts";
 

@@ -1,7 +1,7 @@
 /** Reads and commits in the cluster the progress of sources that this sidecar pulls. */
 import type { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import type { Watermark } from "../../proto/messages/common.ts";
-import type { PullProgress } from "../records/pull/pull_progress.ts";
+import type { PullProgress } from "../core/pull/pull_progress.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";
 
 export class ClusterProgress implements PullProgress {

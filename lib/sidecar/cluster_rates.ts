@@ -1,8 +1,8 @@
 /** Reserves the calls of stages with a `rate` through a router. */
 import { placementService } from "../../proto/services.ts";
-import type { Transport } from "../net/transport.ts";
-import { rateAccountsMax } from "../records/limits.ts";
-import type { RatesPort } from "../records/rate/rate_quota.ts";
+import type { Transport } from "../core/net/transport.ts";
+import { rateAccountsMax } from "../core/limits.ts";
+import type { RatesPort } from "../core/rate/rate_quota.ts";
 import { clusterAskTimeoutMs } from "./limits.ts";
 
 /** This sidecar and a router. */

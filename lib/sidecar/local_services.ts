@@ -22,9 +22,9 @@ import {
   healthAfter,
   mayGetCalls,
   passes,
-} from "../hosting/addresses/replica_health.ts";
-import { healthAt } from "../hosting/addresses/service_health.ts";
-import type { ChannelPool } from "../net/channel_pool.ts";
+} from "../router/hosting/addresses/replica_health.ts";
+import { healthAt } from "../router/hosting/addresses/service_health.ts";
+import type { ChannelPool } from "../core/net/channel_pool.ts";
 import type { SidecarState } from "./cluster_assignments.ts";
 import { addressName, discover, type DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";

@@ -22,9 +22,9 @@ import {
   quote,
 } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
-import type { CallContext } from "../net/rpc/handler.ts";
-import type { BytesMethod } from "../records/flow/calls/stage_ports.ts";
-import { attemptTimeoutMsMax } from "../records/limits.ts";
+import type { CallContext } from "../core/net/rpc/handler.ts";
+import type { BytesMethod } from "../core/flow/calls/stage_ports.ts";
+import { attemptTimeoutMsMax } from "../core/limits.ts";
 import { passedError } from "../router/replicas/passed_call.ts";
 import type { ReplicaChannels } from "../router/replicas/replica_directory.ts";
 import { isCalled } from "./known_service.ts";

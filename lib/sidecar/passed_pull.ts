@@ -6,24 +6,21 @@ import { RecordView } from "../../proto/record_view.ts";
 import { recordCodec } from "../../proto/shared_codecs.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
-import type { Transport } from "../net/transport.ts";
-import { Outcome } from "../records/flow/acks/inbound_batch.ts";
+import type { Transport } from "../core/net/transport.ts";
+import { Outcome } from "../core/flow/acks/inbound_batch.ts";
 import {
   notText,
   Rejection,
   rejectionMessage,
-} from "../records/flow/acks/rejection.ts";
+} from "../core/flow/acks/rejection.ts";
 import {
   awaitedAcksIn,
   SenderWindow,
-} from "../records/flow/admission/sender_window.ts";
-import { readBatch } from "../records/flow/admission/waiting_batches.ts";
-import type {
-  PullListener,
-  PullSession,
-} from "../records/pull/pull_attempt.ts";
-import { isWaitingReason } from "../router/handlers/waiting_source.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
+} from "../core/flow/admission/sender_window.ts";
+import { readBatch } from "../core/flow/admission/waiting_batches.ts";
+import type { PullListener, PullSession } from "../core/pull/pull_attempt.ts";
+import { isWaitingReason } from "../router/handlers/source/waiting_source.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
 
 /** Bytes of a pulled source that wait for the acks of a router. Then the sidecar stops reading. */
 const passedPullBytesMax = 16 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /** The status of a sidecar's pipelines, for operators. */
 import type { StageActivities } from "../../proto/messages/sidecar.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
 import { activitiesOf } from "../router/handlers/stage_status.ts";
 
 /** All pipelines that have had records or have a problem. */

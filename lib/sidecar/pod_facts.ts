@@ -1,7 +1,7 @@
 // Pure
 /** What a sidecar knows about names. If it passes a caller's token on, a router checks that call again with all facts. */
 import type { PipelineAssignment } from "../../proto/messages/sidecar.ts";
-import { type NameFacts, noFacts } from "../net/access/reach.ts";
+import { type NameFacts, noFacts } from "../core/net/access/reach.ts";
 
 export function factsOfPod(
   assignments: () => readonly PipelineAssignment[],

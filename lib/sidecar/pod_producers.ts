@@ -6,8 +6,8 @@
 import { systemClock } from "../base/clock.ts";
 import { log } from "../base/log.ts";
 import { pause } from "../base/pause.ts";
-import type { CallContext } from "../net/rpc/handler.ts";
-import { stopping } from "../records/flow/failure.ts";
+import type { CallContext } from "../core/net/rpc/handler.ts";
+import { stopping } from "../core/flow/failure.ts";
 import { restLookMs } from "./limits.ts";
 import { ProducerStream } from "./producer_stream.ts";
 import type { SourcePlaces } from "./source_places.ts";

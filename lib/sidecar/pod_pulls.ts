@@ -3,22 +3,22 @@
  * records. Each pod has its own sources, so no other sidecar pulls from these.
  */
 import { ServiceType } from "../../proto/messages/sidecar.ts";
-import type { Metric } from "../monitor/sample.ts";
-import type { CalledService } from "../net/channel_pool.ts";
-import type { Transport } from "../net/transport.ts";
-import type { PullListener } from "../records/pull/pull_attempt.ts";
-import { pullMetrics } from "../records/pull/pull_metrics.ts";
-import { pullTroubles } from "../records/pull/pull_troubles.ts";
+import type { Metric } from "../core/monitoring/sample.ts";
+import type { CalledService } from "../core/net/channel_pool.ts";
+import type { Transport } from "../core/net/transport.ts";
+import type { PullListener } from "../core/pull/pull_attempt.ts";
+import { pullMetrics } from "../core/pull/pull_metrics.ts";
+import { pullTroubles } from "../core/pull/pull_troubles.ts";
 import {
   namedChannels,
   type PullPorts,
   SourcePull,
-} from "../records/pull/source_pull.ts";
+} from "../core/pull/source_pull.ts";
 import type { KnownService } from "./known_service.ts";
 import { PassedPull } from "./passed_pull.ts";
 import type { Place } from "./source_places.ts";
-import { isPulled } from "../metadata/state/source_presence.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
+import { isPulled } from "../core/cluster/state/source_presence.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
 
 export interface PodPullsParts extends PullPorts {
   readonly sidecarId: string;

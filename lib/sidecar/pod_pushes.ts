@@ -13,18 +13,21 @@ import { WireReader } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { systemClock } from "../base/clock.ts";
 import { requiredString } from "../base/options.ts";
-import { onlyItem } from "../net/only_item.ts";
-import type { CallContext } from "../net/rpc/handler.ts";
-import { readBatch } from "../records/flow/admission/waiting_batches.ts";
-import { type EventFlow, EventIntake } from "../router/events/event_intake.ts";
-import { readEvents } from "../router/events/event_request.ts";
-import { batchIn, readable } from "../router/handlers/batch_in.ts";
-import { initIn } from "../router/handlers/data_plane_handler.ts";
-import { grantMessage } from "../router/handlers/push_messages.ts";
+import { onlyItem } from "../core/net/only_item.ts";
+import type { CallContext } from "../core/net/rpc/handler.ts";
+import { readBatch } from "../core/flow/admission/waiting_batches.ts";
+import {
+  type EventFlow,
+  EventIntake,
+} from "../router/handlers/source/events/event_intake.ts";
+import { readEvents } from "../router/handlers/source/events/event_request.ts";
+import { batchIn, readable } from "../router/handlers/source/batch_in.ts";
+import { initIn } from "../router/handlers/source/data_plane_handler.ts";
+import { grantMessage } from "../router/handlers/source/push_messages.ts";
 import {
   type RecordIntakePort,
   SourceHandler,
-} from "../router/handlers/source_handler.ts";
+} from "../router/handlers/source/source_handler.ts";
 import { AdvancedCredit } from "./advanced_credit.ts";
 import type { PassedEvents } from "./passed_events.ts";
 import type { PodProducers } from "./pod_producers.ts";

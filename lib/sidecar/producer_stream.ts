@@ -1,7 +1,7 @@
 /** The requests of one push stream at a sidecar. The sidecar can end them early, and the producer then connects again. */
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import { beyondLimitsKey } from "../base/metadata_keys.ts";
-import type { CallContext } from "../net/rpc/handler.ts";
+import type { CallContext } from "../core/net/rpc/handler.ts";
 import type {
   AnswerAge,
   Place,

@@ -3,7 +3,7 @@
  * the sidecar's word for it, which the service need not know.
  */
 import type { LocalService, PodReplica } from "../../proto/messages/sidecar.ts";
-import { CalledName } from "../records/replicas/called_name.ts";
+import { CalledName } from "../core/replicas/called_name.ts";
 
 type PodService = Pick<LocalService, "serviceName" | "localEndpoint">;
 

@@ -10,12 +10,12 @@ import {
 import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
 import { timeoutMsMax } from "../base/limits.ts";
 import { leaderKey, requestIdKey } from "../base/metadata_keys.ts";
-import { type Access, anonymous } from "../net/access/access.ts";
-import { permittedAt } from "../net/access/method_roles.ts";
-import { onlyItem } from "../net/only_item.ts";
-import { isReset } from "../net/reopening.ts";
-import type { CallContext, Handlers } from "../net/rpc/handler.ts";
-import type { CallOptions } from "../net/transport.ts";
+import { type Access, anonymous } from "../core/net/access/access.ts";
+import { permittedAt } from "../core/net/access/method_roles.ts";
+import { onlyItem } from "../core/net/only_item.ts";
+import { isReset } from "../core/net/reopening.ts";
+import type { CallContext, Handlers } from "../core/net/rpc/handler.ts";
+import type { CallOptions } from "../core/net/transport.ts";
 
 export class RouterPass {
   readonly #routers: RouterChannel;

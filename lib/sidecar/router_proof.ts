@@ -1,11 +1,11 @@
 /** A sidecar without tokens has no file for its owner, so only a router may see its records. The router checks who asks. */
 import type { Method } from "../../proto/service.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
-import { bearerOf } from "../net/access/access.ts";
-import type { Guard } from "../net/access/guard.ts";
-import { answerWithoutWords } from "../net/access/service_words.ts";
-import { tokenKey } from "../net/access/tokens_file.ts";
-import type { CallContext } from "../net/rpc/handler.ts";
+import { bearerOf } from "../core/net/access/access.ts";
+import type { Guard } from "../core/net/access/guard.ts";
+import { answerWithoutWords } from "../core/net/access/service_words.ts";
+import { tokenKey } from "../core/net/access/tokens_file.ts";
+import type { CallContext } from "../core/net/rpc/handler.ts";
 
 export interface RouterProofs {
   readonly guard: Pick<Guard, "access" | "asksForOwner" | "dial">;

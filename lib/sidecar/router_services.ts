@@ -14,18 +14,18 @@ import {
   traceService,
 } from "../../proto/services.ts";
 import { messageOf } from "../base/errors.ts";
-import { onlyItem } from "../net/only_item.ts";
-import type { ServiceHost } from "../net/rpc/handler.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
-import { pullService } from "../records/pull/pull_handler.ts";
-import { TraceHandler } from "../records/traces/trace_handler.ts";
-import { eventService } from "../router/events/event_request.ts";
-import { pushServices } from "../router/handlers/source_handler.ts";
+import { onlyItem } from "../core/net/only_item.ts";
+import type { ServiceHost } from "../core/net/rpc/handler.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
+import { pullService } from "../core/pull/pull_handler.ts";
+import { TraceHandler } from "../core/traces/trace_handler.ts";
+import { eventService } from "../router/handlers/source/events/event_request.ts";
+import { pushServices } from "../router/handlers/source/source_handler.ts";
 import {
   stageErrorsIn,
   tailOfSidecar,
   tailService,
-} from "../router/handlers/tail_handler.ts";
+} from "../router/handlers/admin/tail_handler.ts";
 import type { PodPushes } from "./pod_pushes.ts";
 import type { RouterPass } from "./router_pass.ts";
 import { answerFor, requireRouter, type RouterProofs } from "./router_proof.ts";

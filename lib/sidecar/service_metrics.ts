@@ -1,6 +1,6 @@
 /** Metrics of the services in a pod. */
 import type { LocalService } from "../../proto/messages/sidecar.ts";
-import { type Metric, single } from "../monitor/sample.ts";
+import { type Metric, single } from "../core/monitoring/sample.ts";
 
 export interface KnownServices {
   readonly list: readonly LocalService[];

@@ -4,12 +4,12 @@
  */
 import { requireCertificateCheck } from "../base/certificate_check.ts";
 import { requireDeno } from "../base/platform.ts";
-import type { Renewal } from "../net/access/guard.ts";
-import { optionsFor } from "../net/options_for.ts";
+import type { Renewal } from "../core/net/access/guard.ts";
+import { optionsFor } from "../core/net/options_for.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
 import { Code, type ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
-import { warnAboutRelease } from "../net/runtime/deno_release.ts";
+import { warnAboutRelease } from "../core/net/runtime/deno_release.ts";
 import { RunningSidecar, type SidecarAddresses } from "./running_sidecar.ts";
 import {
   type ResolvedSidecarOptions,

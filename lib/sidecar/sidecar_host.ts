@@ -1,7 +1,7 @@
 // Pure
 /** The host that a sidecar listens on if the operator has set none. */
 import { isLocalUrl, isLoopback } from "../base/address_forms.ts";
-import { defaultHost, type Protection } from "../net/access/exposure.ts";
+import { defaultHost, type Protection } from "../core/net/access/exposure.ts";
 
 /**
  * Routers on other machines must reach the sidecar. So it then takes every interface, and is refused without

@@ -8,7 +8,7 @@ import type {
   OffsetPort,
   PartitionCommit,
   PartitionPosition,
-} from "../records/flow/ports.ts";
+} from "../core/flow/ports.ts";
 import { messageOf } from "../base/errors.ts";
 import { offsetLookupTimeoutMs } from "../router/limits.ts";
 import { sidecarSourcesKeptMax } from "./limits.ts";

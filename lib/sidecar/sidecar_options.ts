@@ -1,5 +1,5 @@
 /**
- * Checks the options of a sidecar and fills in the defaults. lib/cli has read flags, variables
+ * Checks the options of a sidecar and fills in the defaults. lib/cli/settings has read flags, variables
  * and files before; here all options are checked, whatever their origin.
  */
 import {
@@ -10,22 +10,22 @@ import {
   hostInUrl,
   tcpListenForm,
 } from "../base/address_forms.ts";
-import { parseAddress } from "../net/address.ts";
+import { parseAddress } from "../core/net/address.ts";
 import {
   type ClientTlsOptions,
   type ConnectOptions,
   refuseUnknownConnectOptions,
-} from "../net/channel_options.ts";
+} from "../core/net/channel_options.ts";
 import { ServiceType } from "../../proto/messages/sidecar.ts";
 import { invalidArgument } from "../base/errors.ts";
 import {
   type FlowOptions,
   resolveFlowOptions,
-} from "../records/flow/flow_options.ts";
+} from "../core/flow/flow_options.ts";
 import { discoveryPortsMax } from "./limits.ts";
-import { drainTimeoutMs } from "../net/limits.ts";
+import { drainTimeoutMs } from "../core/net/limits.ts";
 import { serviceHeartbeatMs } from "../router/limits.ts";
-import { sidecarServicesMax } from "../metadata/limits.ts";
+import { sidecarServicesMax } from "../core/cluster/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
 import {
   booleanOption,
@@ -35,14 +35,14 @@ import {
   timeOption,
 } from "../base/options.ts";
 import { shuffled, systemRandom } from "../base/random.ts";
-import type { AccessOptions } from "../net/access/access.ts";
+import type { AccessOptions } from "../core/net/access/access.ts";
 import { sidecarHost } from "./sidecar_host.ts";
-import { Guard } from "../net/access/guard.ts";
+import { Guard } from "../core/net/access/guard.ts";
 import {
   resolveRpcServerOptions,
   rpcServerNames,
   type RpcServerOptions,
-} from "../net/rpc/server_options.ts";
+} from "../core/net/rpc/server_options.ts";
 import type { DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";
 import { optionNames, refuseUnknownOptions } from "../base/unknown_options.ts";

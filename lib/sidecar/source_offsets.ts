@@ -8,11 +8,11 @@ import { abortable } from "../base/abortable.ts";
 import { Code, hasCode } from "../base/errors.ts";
 import { beyondLimitsKey, requestIdKey } from "../base/metadata_keys.ts";
 import { requiredString } from "../base/options.ts";
-import type { Handlers } from "../net/rpc/handler.ts";
-import type { Transport } from "../net/transport.ts";
-import { progressName } from "../records/flow/admission/progress_name.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
-import type { OffsetsPort } from "../router/handlers/checkpoint_handler.ts";
+import type { Handlers } from "../core/net/rpc/handler.ts";
+import type { Transport } from "../core/net/transport.ts";
+import { progressName } from "../core/flow/admission/progress_name.ts";
+import type { Flow } from "../core/flow/front/flow.ts";
+import type { OffsetsPort } from "../router/handlers/checkpoint/checkpoint_handler.ts";
 import type { RouterPass } from "./router_pass.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";
 

@@ -6,8 +6,8 @@ import { quote } from "../base/errors.ts";
 import {
   noPipelineReason,
   type RefusalPort,
-} from "../router/handlers/source_refusal.ts";
-import type { Finding } from "../monitor/problems/finding.ts";
+} from "../router/handlers/source/source_refusal.ts";
+import type { Finding } from "../core/monitoring/problems/finding.ts";
 import { sidecarSourcesKeptMax } from "./limits.ts";
 import { log } from "../base/log.ts";
 

@@ -2,8 +2,8 @@
  * How many entries a second three nodes commit in one process, each with a real KV file. 256 clients each
  * have one proposal of 256 bytes in flight. It measures core, driver and store, without a network.
  */
-import type { StateMachine } from "../../lib/metadata/consensus/state_machine.ts";
-import { openKvStore } from "../../lib/metadata/store/open_kv_store.ts";
+import type { StateMachine } from "../../lib/core/cluster/consensus/state_machine.ts";
+import { openKvStore } from "../../lib/core/cluster/store/open_kv_store.ts";
 import { MetadataCluster } from "../fixtures/consensus/metadata_cluster.ts";
 
 const clients = 256;

@@ -4,7 +4,7 @@
  */
 import { type RecordFunction, serveTransform } from "@conveyor/grpc/connector";
 import { print } from "../../lib/base/platform.ts";
-import { ChannelPool } from "../../lib/net/channel_pool.ts";
+import { ChannelPool } from "../../lib/core/net/channel_pool.ts";
 import { rawMethod } from "../../proto/service.ts";
 import {
   hosted,

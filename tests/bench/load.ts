@@ -2,7 +2,7 @@
  * Clients with one call at a time over a connection to each node. Failed calls are retried at the next
  * node. It records the duration and end time of each call.
  */
-import { Channel } from "../../lib/net/channel.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { ConveyorError } from "../../lib/base/errors.ts";
 import type { Request } from "./cluster_target.ts";
 

@@ -8,9 +8,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { pause } from "../../lib/base/pause.ts";
-import { Channel } from "../../lib/net/channel.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
-import { CheckpointHandler } from "../../lib/router/handlers/checkpoint_handler.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
+import { RpcServer } from "../../lib/core/net/rpc/server.ts";
+import { CheckpointHandler } from "../../lib/router/handlers/checkpoint/checkpoint_handler.ts";
 import { rawCodec } from "../../proto/service.ts";
 import { checkpointService } from "../../proto/services.ts";
 import { pipelineConfig } from "../fixtures/flow/pipelines.ts";

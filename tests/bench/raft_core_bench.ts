@@ -6,11 +6,11 @@
  */
 import process from "node:process";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
-import { noMembers } from "../../lib/metadata/raft/membership.ts";
-import { waitsForPersist } from "../../lib/metadata/raft/message.ts";
-import { RaftNode } from "../../lib/metadata/raft/node.ts";
-import type { Message } from "../../lib/metadata/raft/types.ts";
+import { MemoryStorage } from "../../lib/core/cluster/raft/memory_storage.ts";
+import { noMembers } from "../../lib/core/cluster/raft/membership.ts";
+import { waitsForPersist } from "../../lib/core/cluster/raft/message.ts";
+import { RaftNode } from "../../lib/core/cluster/raft/node.ts";
+import type { Message } from "../../lib/core/cluster/raft/types.ts";
 
 const ids = [1, 2, 3];
 const clients = 256;

@@ -3,7 +3,7 @@
  * entries and a JSON payload, so 5 us per iteration is 10 ns per record. The limit for conditions on type
  * and metadata is 50 us: 100 ns per record. Edges without conditions cost the same for any batch.
  */
-import { Router } from "../../lib/records/pipeline/route.ts";
+import { Router } from "../../lib/core/topology/route.ts";
 import type { Condition } from "../../proto/messages/router.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { fanOut } from "../fixtures/flow/pipelines.ts";

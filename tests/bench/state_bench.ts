@@ -11,9 +11,9 @@
  * `deno task bench state [--commands 1000000]`
  */
 import { parseArgs } from "@std/cli";
-import { LeaseTable } from "../../lib/metadata/registry/lease.ts";
-import { encodeCommand } from "../../lib/metadata/state/command.ts";
-import { State } from "../../lib/metadata/state/state.ts";
+import { LeaseTable } from "../../lib/core/cluster/registry/lease.ts";
+import { encodeCommand } from "../../lib/core/cluster/state/command.ts";
+import { State } from "../../lib/core/cluster/state/state.ts";
 import { LeaseKind } from "../../proto/messages/state.ts";
 import {
   configOf,

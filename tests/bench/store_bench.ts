@@ -5,8 +5,8 @@
  * Deno KV, measured at the same time, shows how much the disk and other load allow. Run it: `deno run -A
  * tests/bench/store_bench.ts`.
  */
-import { openKvStore } from "../../lib/metadata/store/open_kv_store.ts";
-import type { RaftStore } from "../../lib/metadata/store/store.ts";
+import { openKvStore } from "../../lib/core/cluster/store/open_kv_store.ts";
+import type { RaftStore } from "../../lib/core/cluster/store/store.ts";
 import { confOf, entry, fill, run } from "../fixtures/store/store_jobs.ts";
 
 const entryBytes = 256;

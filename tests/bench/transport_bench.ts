@@ -3,8 +3,8 @@
  * round-trip time of one. Run: deno run -A tests/bench/transport_bench.ts
  */
 import process from "node:process";
-import { draft } from "../../lib/metadata/raft/message.ts";
-import type { Message } from "../../lib/metadata/raft/types.ts";
+import { draft } from "../../lib/core/cluster/raft/message.ts";
+import type { Message } from "../../lib/core/cluster/raft/types.ts";
 import { append, heartbeat } from "../fixtures/consensus/raft_messages.ts";
 import { RaftPeer } from "../fixtures/consensus/raft_peer.ts";
 import { Child } from "../fixtures/process/child.ts";

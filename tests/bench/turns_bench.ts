@@ -3,11 +3,11 @@
  * `deno task bench turns`: the longest turn of the main thread in each of three routers, during Raft snapshots,
  * scrapes and backups. It fails if a turn takes more than 50 ms of CPU time. Wall time needs an idle machine.
  */
-import { serverV8Flags } from "../../lib/cli/v8_flags.ts";
+import { serverV8Flags } from "../../lib/cli/process/v8_flags.ts";
 import { assert } from "@std/assert";
 import { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { requestsKeptMax } from "../../lib/metadata/consensus/request_table.ts";
+import { requestsKeptMax } from "../../lib/core/cluster/consensus/request_table.ts";
 import { chainOf, on } from "../fixtures/routers/chains.ts";
 import { Pods } from "../fixtures/routers/pods.ts";
 import type { RouterNode } from "../fixtures/routers/router_cluster.ts";

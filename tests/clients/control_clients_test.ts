@@ -1,6 +1,6 @@
 /** The clients of the control plane with the handlers of a cluster, called without a socket. */
 import { assert, assertEquals } from "@std/assert";
-import { AdminClient } from "../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../lib/pipelines/apply/admin_client.ts";
 import { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import { ClusterClient } from "../../clients/cluster_client.ts";
 import { CoordinatorClient } from "../../clients/coordinator_client.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
-import { pipelinePageBytes } from "../../lib/router/handlers/pipeline_page.ts";
+import { pipelinePageBytes } from "../../lib/router/handlers/admin/pipeline_page.ts";
 import { adminService } from "../../proto/services.ts";
 import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../fixtures/state/state_cluster.ts";

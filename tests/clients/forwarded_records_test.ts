@@ -2,17 +2,13 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { deepStrictEqual } from "node:assert";
 import { withPayload } from "../../clients/records.ts";
-import { noNulls, onlyNulls } from "../../lib/data/cell_marks.ts";
+import { noNulls, onlyNulls } from "../../lib/core/records/cell_marks.ts";
 import {
   asStageInput,
   isChangedInput,
   withViews,
-} from "../../lib/data/plain_views.ts";
-import {
-  serveSink,
-  serveSource,
-  serveTransform,
-} from "../../lib/connector/connector.ts";
+} from "../../lib/core/records/plain_views.ts";
+import { serveSink, serveSource, serveTransform } from "../../lib/sdk/mod.ts";
 import {
   chain,
   Code,

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { LookupClient } from "../../clients/lookup_client.ts";
 import { Code } from "../../lib/base/errors.ts";
-import type { Handlers } from "../../lib/net/rpc/handler.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
+import type { Handlers } from "../../lib/core/net/rpc/handler.ts";
+import { Loopback } from "../../lib/core/net/rpc/loopback.ts";
 import {
   type LookupServiceMethods,
   LookupStatus,

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { setImmediate } from "node:timers";
 import { pushBatchRecords } from "../../clients/limits.ts";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
+import { creditWindowRecords } from "../../lib/core/limits.ts";
 import { AckStatus, Code, PushError, SourceClient } from "../../mod.ts";
 import { line, RouterSetup } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";

@@ -8,7 +8,7 @@ import { AckStatus, type RecordAck } from "../../proto/messages/source.ts";
 import {
   Rejection,
   rejectionMessage,
-} from "../../lib/records/flow/acks/rejection.ts";
+} from "../../lib/core/flow/acks/rejection.ts";
 
 function records(...sequences: number[]): MessageInit<Record>[] {
   return sequences.map((sequence) => ({

@@ -1,10 +1,6 @@
 /** Each usual way to copy a record keeps a change of its payload, or fails, wherever a program gets views. */
 import { assertEquals } from "@std/assert";
-import {
-  serveLookup,
-  serveSink,
-  serveTransform,
-} from "../../lib/connector/connector.ts";
+import { serveLookup, serveSink, serveTransform } from "../../lib/sdk/mod.ts";
 import {
   chain,
   type FunctionRecord,

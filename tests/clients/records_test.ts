@@ -3,11 +3,7 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { deepStrictEqual } from "node:assert";
 import { withPayload } from "../../clients/records.ts";
 import { listenerUrl } from "../../lib/base/address_forms.ts";
-import {
-  serveLookup,
-  serveSink,
-  serveTransform,
-} from "../../lib/connector/connector.ts";
+import { serveLookup, serveSink, serveTransform } from "../../lib/sdk/mod.ts";
 import {
   chain,
   ConveyorError,

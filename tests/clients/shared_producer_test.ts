@@ -9,7 +9,7 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { abandonedRecordsMax, pushBatchRecords } from "../../clients/limits.ts";
-import { tokenLine } from "../../lib/net/access/tokens_file.ts";
+import { tokenLine } from "../../lib/core/net/access/tokens_file.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
 import {
   line,

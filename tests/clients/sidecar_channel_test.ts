@@ -5,8 +5,8 @@
  */
 import { assertEquals } from "@std/assert";
 import { SourceClient } from "../../clients/source_client.ts";
-import { Health } from "../../lib/net/rpc/health.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
+import { Health } from "../../lib/core/net/rpc/health.ts";
+import { RpcServer } from "../../lib/core/net/rpc/server.ts";
 import {
   AckStatus,
   type SidecarDataPlaneMethods,

@@ -2,8 +2,8 @@ import { assert, assertEquals } from "@std/assert";
 import { SinkClient } from "../../clients/sink_client.ts";
 import { WriteError } from "../../clients/write_error.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import type { Handlers } from "../../lib/net/rpc/handler.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
+import type { Handlers } from "../../lib/core/net/rpc/handler.ts";
+import { Loopback } from "../../lib/core/net/rpc/loopback.ts";
 import {
   type SinkServiceMethods,
   WriteStatus,

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { SourceClient } from "../../clients/source_client.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import type { Handlers } from "../../lib/net/rpc/handler.ts";
+import type { Handlers } from "../../lib/core/net/rpc/handler.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { CheckpointServiceMethods } from "../../proto/messages/checkpoint.ts";
 import type { Record, RecordBatch } from "../../proto/messages/common.ts";
@@ -16,7 +16,7 @@ import {
   type SidecarDataPlaneMethods,
 } from "../../proto/messages/sidecar.ts";
 import { serviceOf } from "../../proto/service.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
+import { Loopback } from "../../lib/core/net/rpc/loopback.ts";
 import { creditRequestMs } from "../../clients/push_stream.ts";
 import { sharedBatchBytes } from "../../clients/push_ledger.ts";
 import { outcomesIn } from "../../clients/push_error.ts";

@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { TransformClient } from "../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import type { ConnectOptions } from "../../lib/net/channel_options.ts";
-import type { Handlers } from "../../lib/net/rpc/handler.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
+import type { ConnectOptions } from "../../lib/core/net/channel_options.ts";
+import type { Handlers } from "../../lib/core/net/rpc/handler.ts";
+import { Loopback } from "../../lib/core/net/rpc/loopback.ts";
 import {
   type TransformServiceMethods,
   TransformStatus,

@@ -1,8 +1,8 @@
 /** The contract of every backup store. */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
-import type { BackupStore } from "../../lib/metadata/backup/backup_store.ts";
-import { backupsMax } from "../../lib/metadata/limits.ts";
+import type { BackupStore } from "../../lib/core/cluster/backup/backup_store.ts";
+import { backupsMax } from "../../lib/core/cluster/limits.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { allOf, backupBytes, inPieces } from "../fixtures/store/backups.ts";
 

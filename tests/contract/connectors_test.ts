@@ -1,6 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { builtins } from "../../lib/builtin/connectors.ts";
-import { type Connector, rolesOf } from "../../lib/connector/definition.ts";
+import { builtins } from "../../lib/connectors/connectors.ts";
+import {
+  type Connector,
+  rolesOf,
+} from "../../lib/connectors/shared/contract/definition.ts";
 import { subjectsIn } from "./acceptance/accept.ts";
 
 Deno.test("every connector has a subject for each of its roles in tests/contract/connectors", async () => {

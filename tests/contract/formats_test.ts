@@ -4,21 +4,24 @@
  */
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
-import { zstdFrame } from "../../lib/formats/zstd.ts";
+import { zstdFrame } from "../../lib/connectors/shared/formats/zstd.ts";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { ByteWriter } from "../../lib/data/byte_writer.ts";
+import { ByteWriter } from "../../lib/core/records/byte_writer.ts";
 import {
   DamagedFile,
   type ReadFormat,
   readFormats,
   type WriteOptions,
-} from "../../lib/formats/format.ts";
-import { outputRows } from "../../lib/formats/limits.ts";
-import { type Row, RowList } from "../../lib/formats/row_list.ts";
-import { RowReader } from "../../lib/formats/row_reader.ts";
-import { rowWriter } from "../../lib/formats/row_writer.ts";
-import { readWholeFile } from "../../lib/formats/whole_file.ts";
+} from "../../lib/connectors/shared/formats/format.ts";
+import { outputRows } from "../../lib/connectors/shared/formats/limits.ts";
+import {
+  type Row,
+  RowList,
+} from "../../lib/connectors/shared/formats/row_list.ts";
+import { RowReader } from "../../lib/connectors/shared/formats/row_reader.ts";
+import { rowWriter } from "../../lib/connectors/shared/formats/row_writer.ts";
+import { readWholeFile } from "../../lib/connectors/shared/formats/whole_file.ts";
 import { batchOf } from "../fixtures/drivers/batches.ts";
 import { rowsOf, shown } from "../fixtures/formats/rows.ts";
 import { testSeeds } from "../fixtures/test_seed.ts";

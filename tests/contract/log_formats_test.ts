@@ -6,17 +6,17 @@ import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { fileSource } from "../../lib/builtin/file/definition.ts";
-import { eventStartTest } from "../../lib/builtin/file/event_pattern.ts";
+import { fileSource } from "../../lib/connectors/file/definition.ts";
+import { eventStartTest } from "../../lib/connectors/file/event_pattern.ts";
 import {
   bookmarksOf,
   firstBookmark,
-} from "../../lib/builtin/file/file_cursor.ts";
-import { FilePass } from "../../lib/builtin/file/file_pass.ts";
-import { DamagedFile } from "../../lib/formats/format.ts";
-import { outputRows } from "../../lib/formats/limits.ts";
-import { readWholeFile } from "../../lib/formats/whole_file.ts";
-import { zstdFrame } from "../../lib/formats/zstd.ts";
+} from "../../lib/connectors/file/file_cursor.ts";
+import { FilePass } from "../../lib/connectors/file/file_pass.ts";
+import { DamagedFile } from "../../lib/connectors/shared/formats/format.ts";
+import { outputRows } from "../../lib/connectors/shared/formats/limits.ts";
+import { readWholeFile } from "../../lib/connectors/shared/formats/whole_file.ts";
+import { zstdFrame } from "../../lib/connectors/shared/formats/zstd.ts";
 import { recordsOf } from "../fixtures/drivers/batches.ts";
 import {
   optionsOf,

@@ -60,7 +60,7 @@ testOrSkip(
 
 /** Adds the folder, the entry with its import, and the subject. */
 function addConnector(copy: string, name: string): void {
-  const builtin = `${copy}/lib/builtin`;
+  const builtin = `${copy}/lib/connectors`;
   cpSync(`${copy}/tests/examples/${name}`, `${builtin}/${name}`, {
     recursive: true,
   });

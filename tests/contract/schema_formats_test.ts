@@ -6,17 +6,23 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import type { Random } from "../../lib/base/random.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { ByteWriter } from "../../lib/data/byte_writer.ts";
+import { ByteWriter } from "../../lib/core/records/byte_writer.ts";
 import {
   binaryFormat,
   type BinaryName,
   binaryNameOf,
   binaryNames,
-} from "../../lib/formats/binary_format.ts";
-import { DamagedFile } from "../../lib/formats/format.ts";
-import { outputRows, valueDepthMax } from "../../lib/formats/limits.ts";
-import { schemaTypes } from "../../lib/formats/message_codec.ts";
-import { InvalidSchema, Misfit } from "../../lib/formats/misfit.ts";
+} from "../../lib/connectors/shared/formats/binary_format.ts";
+import { DamagedFile } from "../../lib/connectors/shared/formats/format.ts";
+import {
+  outputRows,
+  valueDepthMax,
+} from "../../lib/connectors/shared/formats/limits.ts";
+import { schemaTypes } from "../../lib/connectors/shared/formats/message_codec.ts";
+import {
+  InvalidSchema,
+  Misfit,
+} from "../../lib/connectors/shared/formats/misfit.ts";
 import { batchOf } from "../fixtures/drivers/batches.ts";
 import { binaryRowsOf } from "../fixtures/formats/binary_rows.ts";
 import {

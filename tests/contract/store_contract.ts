@@ -1,5 +1,5 @@
 /**
- * The contract of every RaftStore (lib/metadata/store/store.ts), tested in the same way for each
+ * The contract of every RaftStore (lib/core/cluster/store/store.ts), tested in the same way for each
  * implementation. Once a call has resolved, its data is there, even after the store is opened
  * again. Calls take effect in their order.
  */
@@ -7,12 +7,12 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { InvariantViolation } from "../../lib/base/invariant.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { entriesBytes } from "../../lib/metadata/raft/entry_size.ts";
-import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
-import type { HardState } from "../../lib/metadata/raft/types.ts";
-import { decodeManifest } from "../../lib/metadata/store/manifest.ts";
-import { StorageError } from "../../lib/metadata/store/storage_error.ts";
-import type { RaftStore } from "../../lib/metadata/store/store.ts";
+import { entriesBytes } from "../../lib/core/cluster/raft/entry_size.ts";
+import { MemoryStorage } from "../../lib/core/cluster/raft/memory_storage.ts";
+import type { HardState } from "../../lib/core/cluster/raft/types.ts";
+import { decodeManifest } from "../../lib/core/cluster/store/manifest.ts";
+import { StorageError } from "../../lib/core/cluster/store/storage_error.ts";
+import type { RaftStore } from "../../lib/core/cluster/store/store.ts";
 import {
   confOf,
   contentOf,

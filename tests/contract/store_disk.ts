@@ -3,7 +3,7 @@ import type {
   FirstSnapshot,
   NodeIdentity,
   RaftStore,
-} from "../../lib/metadata/store/store.ts";
+} from "../../lib/core/cluster/store/store.ts";
 import { confOf, fill } from "../fixtures/store/store_jobs.ts";
 
 /** A disk whose store can be opened several times. */

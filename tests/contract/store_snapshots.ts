@@ -1,9 +1,9 @@
 /** The part of the contract of a RaftStore that saves and receives snapshots. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { entriesBytes } from "../../lib/metadata/raft/entry_size.ts";
-import { decodeManifest } from "../../lib/metadata/store/manifest.ts";
-import type { SnapshotManifest } from "../../lib/metadata/store/store.ts";
+import { entriesBytes } from "../../lib/core/cluster/raft/entry_size.ts";
+import { decodeManifest } from "../../lib/core/cluster/store/manifest.ts";
+import type { SnapshotManifest } from "../../lib/core/cluster/store/store.ts";
 import {
   confOf,
   contentOf,

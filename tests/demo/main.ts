@@ -9,7 +9,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
-import { warnAboutRelease } from "../../lib/net/runtime/deno_release.ts";
+import { warnAboutRelease } from "../../lib/core/net/runtime/deno_release.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { airports, flightRows } from "./dataset.ts";
 import { spoiltRows } from "./dead_letters.ts";

@@ -1,10 +1,13 @@
 /** What the chart renders, and what it refuses. `kubernetes/` runs it. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { parse, parseAllDocuments } from "yaml";
-import { Configuration } from "../../lib/cli/configuration.ts";
-import { readEnvironment } from "../../lib/cli/resolve_config.ts";
-import { serverSettings } from "../../lib/cli/server_settings.ts";
-import { parseTokensFile, tokenKey } from "../../lib/net/access/tokens_file.ts";
+import { Configuration } from "../../lib/cli/settings/configuration.ts";
+import { readEnvironment } from "../../lib/cli/settings/resolve_config.ts";
+import { serverSettings } from "../../lib/cli/settings/server_settings.ts";
+import {
+  parseTokensFile,
+  tokenKey,
+} from "../../lib/core/net/access/tokens_file.ts";
 import { helmMissing } from "../connectors/servers/helm.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { helm, manifestPath, renderManifest } from "./manifest.ts";

@@ -4,7 +4,10 @@
  */
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { parse } from "yaml";
-import { parseTokensFile, tokenKey } from "../../lib/net/access/tokens_file.ts";
+import {
+  parseTokensFile,
+  tokenKey,
+} from "../../lib/core/net/access/tokens_file.ts";
 import { helmMissing } from "../connectors/servers/helm.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { files } from "./deployment_files.ts";

@@ -159,7 +159,7 @@ test(
       [
         { 50051: [] },
         program(
-          `import { serveSink } from "${root}lib/connector/connector.ts"; await serveSink(() => {})`,
+          `import { serveSink } from "${root}lib/sdk/mod.ts"; await serveSink(() => {})`,
         ),
       ],
       [

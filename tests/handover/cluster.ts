@@ -4,14 +4,14 @@
  */
 import type { Random } from "../../lib/base/random.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { encodeCommand } from "../../lib/metadata/state/command.ts";
-import { runnable } from "../../lib/plan/compile.ts";
-import { Flow } from "../../lib/records/flow/front/flow.ts";
-import type { ServiceDirectory } from "../../lib/records/flow/ports.ts";
-import { PullSupervisor } from "../../lib/records/pull/pull_supervisor.ts";
-import type { AssignmentRecord } from "../../lib/records/pull/assignment_record.ts";
-import { assignmentKey } from "../../lib/records/pull/stored_assignment.ts";
-import { lateWritesOf } from "../../lib/hosting/stages/late_writes.ts";
+import { encodeCommand } from "../../lib/core/cluster/state/command.ts";
+import { runnable } from "../../lib/pipelines/plan/compile.ts";
+import { Flow } from "../../lib/core/flow/front/flow.ts";
+import type { ServiceDirectory } from "../../lib/core/flow/ports.ts";
+import { PullSupervisor } from "../../lib/core/pull/pull_supervisor.ts";
+import type { AssignmentRecord } from "../../lib/core/pull/assignment_record.ts";
+import { assignmentKey } from "../../lib/core/pull/stored_assignment.ts";
+import { lateWritesOf } from "../../lib/router/hosting/stages/late_writes.ts";
 import { configCodec } from "../../proto/shared_codecs.ts";
 import { planFrom, postgres } from "../fixtures/flow/plans.ts";
 import { Consensus, Member } from "./consensus.ts";

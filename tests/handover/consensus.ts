@@ -1,11 +1,11 @@
 /** Stands in for Raft: one log, and a real state on each router. The leader expires leases that are not renewed. */
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import type { LeaseKeeper } from "../../lib/metadata/consensus/lease_keeper.ts";
-import type { Metadata } from "../../lib/metadata/consensus/metadata.ts";
-import { ReplicatedState } from "../../lib/metadata/consensus/replicated_state.ts";
-import { encodeCommand } from "../../lib/metadata/state/command.ts";
-import { State } from "../../lib/metadata/state/state.ts";
-import type { StateEvent } from "../../lib/metadata/state/types.ts";
+import type { LeaseKeeper } from "../../lib/core/cluster/consensus/lease_keeper.ts";
+import type { Metadata } from "../../lib/core/cluster/consensus/metadata.ts";
+import { ReplicatedState } from "../../lib/core/cluster/consensus/replicated_state.ts";
+import { encodeCommand } from "../../lib/core/cluster/state/command.ts";
+import { State } from "../../lib/core/cluster/state/state.ts";
+import type { StateEvent } from "../../lib/core/cluster/state/types.ts";
 import { LeaseKind } from "../../proto/messages/state.ts";
 import { type Process, tickMs, type World } from "./world.ts";
 

@@ -1,18 +1,21 @@
 /** A topic that grows at a steady rate, and the reads of one router. They have the product's cursors. */
-import { asRecords } from "../../lib/data/block_records.ts";
+import { asRecords } from "../../lib/core/records/blocks/block_records.ts";
 import { abortable } from "../../lib/base/abortable.ts";
 import { pause } from "../../lib/base/pause.ts";
-import type { Reader, SourceEvent } from "../../lib/connector/contract.ts";
-import { CursorRead } from "../../lib/connector/cursor/cursor_read.ts";
+import type {
+  Reader,
+  SourceEvent,
+} from "../../lib/connectors/shared/contract/contract.ts";
+import { CursorRead } from "../../lib/sdk/cursors/cursor_read.ts";
 import {
   checkpointOf,
   cursorIn,
   type CursorStore,
-} from "../../lib/connector/cursor/cursor_store.ts";
-import { rereadEvents } from "../../lib/hosting/worker/reread_events.ts";
-import { BatchBuilder } from "../../lib/data/batch_builder.ts";
-import type { ReplicatedState } from "../../lib/metadata/consensus/replicated_state.ts";
-import type { LocalSource } from "../../lib/records/pull/local_source.ts";
+} from "../../lib/sdk/cursors/cursor_store.ts";
+import { rereadEvents } from "../../lib/router/hosting/worker/reread_events.ts";
+import { BatchBuilder } from "../../lib/core/records/batch_builder.ts";
+import type { ReplicatedState } from "../../lib/core/cluster/consensus/replicated_state.ts";
+import type { LocalSource } from "../../lib/core/pull/local_source.ts";
 import type { Process, World } from "./world.ts";
 
 export const sourceId = "p/in";

@@ -1,7 +1,7 @@
 /** A target that keeps all that it has applied, and a router's link to it. The link can deliver a write late. */
 import { Code, ConveyorError, UnansweredError } from "../../lib/base/errors.ts";
-import { BatchView } from "../../lib/data/batch_view.ts";
-import type { CallLimits, SinkPort } from "../../lib/records/flow/ports.ts";
+import { BatchView } from "../../lib/core/records/batch_view.ts";
+import type { CallLimits, SinkPort } from "../../lib/core/flow/ports.ts";
 import { WriteStatus } from "../../proto/messages/sink.ts";
 import { type Process, tickMs, type World } from "./world.ts";
 

@@ -4,9 +4,9 @@
  */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { parseAddress } from "../../lib/net/address.ts";
-import { resolveConnectOptions } from "../../lib/net/resolved_options.ts";
-import { grpc } from "../../lib/net/runtime/grpc.ts";
+import { parseAddress } from "../../lib/core/net/address.ts";
+import { resolveConnectOptions } from "../../lib/core/net/resolved_options.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
 import {
   echoedHeader,
   echoedTrailer,

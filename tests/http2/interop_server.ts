@@ -4,9 +4,9 @@
  * plain server of grpc-js on node:http2.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { credentialsFor } from "../../lib/net/rpc/server_credentials.ts";
-import { resolveRpcServerOptions } from "../../lib/net/rpc/server_options.ts";
-import { grpc } from "../../lib/net/runtime/grpc.ts";
+import { credentialsFor } from "../../lib/core/net/rpc/server_credentials.ts";
+import { resolveRpcServerOptions } from "../../lib/core/net/rpc/server_options.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
 import {
   echoedHeader,
   echoedTrailer,

@@ -1,7 +1,7 @@
 /** The service that gRPC implementations use to test each other, in the form that grpc-js needs. */
 import { Buffer } from "node:buffer";
 import protobuf from "protobufjs";
-import type { grpc } from "../../lib/net/runtime/grpc.ts";
+import type { grpc } from "../../lib/core/net/runtime/grpc.ts";
 
 const { root } = protobuf.parse(`
 syntax = "proto3";

@@ -2,7 +2,7 @@
  * The interoperability tests of gRPC with this package on both sides. The client also calls a server on
  * node:http2, as a user's service can have it. `deno task wire:suites` runs them against Go.
  */
-import { grpc } from "../../lib/net/runtime/grpc.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
 import { Child } from "../fixtures/process/child.ts";
 import { connectInterop, interopCases } from "./interop_client.ts";
 

@@ -4,7 +4,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
-import { Channel } from "../../lib/net/channel.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { goaway, reset } from "../fixtures/net/http2_frames.ts";
 import {

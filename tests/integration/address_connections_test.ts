@@ -12,10 +12,10 @@ import {
   branchIdleMs,
   connectionsMax,
   Link,
-} from "../../lib/hosting/addresses/link.ts";
-import { healthAt } from "../../lib/hosting/addresses/service_health.ts";
-import { ChannelPool } from "../../lib/net/channel_pool.ts";
-import type { CallLimits } from "../../lib/records/flow/ports.ts";
+} from "../../lib/router/hosting/addresses/link.ts";
+import { healthAt } from "../../lib/router/hosting/addresses/service_health.ts";
+import { ChannelPool } from "../../lib/core/net/channel_pool.ts";
+import type { CallLimits } from "../../lib/core/flow/ports.ts";
 import { HealthCheckResponseServingStatus as Status } from "../../proto/messages/health.ts";
 import { rawMethod } from "../../proto/service.ts";
 import { healthService, sinkService } from "../../proto/services.ts";

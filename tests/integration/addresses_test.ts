@@ -24,9 +24,9 @@ import { pause } from "../../lib/base/pause.ts";
 import {
   quietStreamMs,
   silentStreamMsMin,
-} from "../../lib/once/address_to_end.ts";
-import { streamWorkedMs } from "../../lib/net/limits.ts";
-import { loopValuesMax } from "../../lib/records/limits.ts";
+} from "../../lib/router/once/address_to_end.ts";
+import { streamWorkedMs } from "../../lib/core/net/limits.ts";
+import { loopValuesMax } from "../../lib/core/limits.ts";
 import { LookupStatus } from "../../proto/messages/lookup.ts";
 import type { PullRequest, RecordAck } from "../../proto/messages/source.ts";
 import { lookupService, sourceService } from "../../proto/services.ts";

@@ -12,14 +12,10 @@ import {
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { RegistryClient } from "../../clients/registry_client.ts";
 import { SourceClient } from "../../clients/source_client.ts";
-import { AdminClient } from "../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../lib/pipelines/apply/admin_client.ts";
 import { ConveyorError } from "../../lib/base/errors.ts";
 import { onWarning } from "../../lib/base/log.ts";
-import {
-  serveSink,
-  serveSource,
-  serveTransform,
-} from "../../lib/connector/connector.ts";
+import { serveSink, serveSource, serveTransform } from "../../lib/sdk/mod.ts";
 import { root } from "../fixtures/manual/manual_blocks.ts";
 import { advisedFor, HAProxy, Traefik } from "../fixtures/net/balancers.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";

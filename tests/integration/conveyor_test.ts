@@ -1,6 +1,6 @@
 /** The program `conveyor`, as `deno install -g` makes it from a checkout. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { serverV8Flags } from "../../lib/cli/v8_flags.ts";
+import { serverV8Flags } from "../../lib/cli/process/v8_flags.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";

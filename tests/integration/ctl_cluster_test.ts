@@ -4,8 +4,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "@conveyor/grpc";
-import { notLeader } from "../../lib/metadata/consensus/not_leader.ts";
-import { noQuorum } from "../../lib/metadata/consensus/refusal.ts";
+import { notLeader } from "../../lib/core/cluster/consensus/not_leader.ts";
+import { noQuorum } from "../../lib/core/cluster/consensus/refusal.ts";
 import { jointService } from "../../proto/services.ts";
 import { served } from "../fixtures/net/served.ts";
 import { assertSays, ctl, withRouter } from "../fixtures/process/ctl.ts";

@@ -8,7 +8,7 @@ import { Code, ConveyorError, serveSink } from "@conveyor/grpc/connector";
 import type { Page } from "playwright-core";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
-import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
+import { newToken, tokenLine } from "../../lib/core/net/access/tokens_file.ts";
 import { edge } from "../fixtures/flow/pipelines.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";

@@ -7,7 +7,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { Code, ConveyorError, serveSink } from "@conveyor/grpc/connector";
 import type { Page } from "playwright-core";
-import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
+import { newToken, tokenLine } from "../../lib/core/net/access/tokens_file.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";

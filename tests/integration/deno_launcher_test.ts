@@ -13,7 +13,8 @@ testOrSkip(
     inFolder(async (folder) => {
       await build({
         stdin: {
-          contents: `import { runInDeno } from "./lib/cli/deno_launcher.ts";
+          contents:
+            `import { runInDeno } from "./lib/cli/process/deno_launcher.ts";
             process.exit(await runInDeno("print.js"));`,
           resolveDir: checkout,
         },

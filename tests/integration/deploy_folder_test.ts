@@ -3,7 +3,7 @@
  * and `ctl` in their own processes.
  */
 import { assertEquals, assertStringIncludes, fail } from "@std/assert";
-import { AdminClient } from "../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../lib/pipelines/apply/admin_client.ts";
 import { ClusterClient } from "../../clients/cluster_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { HistoryClient } from "../../clients/history_client.ts";

@@ -14,7 +14,7 @@ import {
   StageType,
 } from "@conveyor/grpc";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { batchRecordsWaiting } from "../../lib/records/limits.ts";
+import { batchRecordsWaiting } from "../../lib/core/limits.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { Killable } from "../fixtures/process/killable.ts";
 

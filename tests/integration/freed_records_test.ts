@@ -62,7 +62,7 @@ Deno.test("a sidecar takes an edit of on_error, and replays full dead letters, w
       ...["--sidecar-id", "pod", "--cluster-endpoint", shop.router.url],
       ...["--listen-host", "127.0.0.1", "--grpc-port", `${freePorts(1)[0]}`],
       ...["--local-services", services.join()],
-    ], { script: "lib/sidecar/main.ts" }),
+    ], { script: "lib/cli/sidecar_main.ts" }),
   );
   const source = stack.use(
     await SourceClient.connectToSidecar(await sidecar.url(), "orders"),

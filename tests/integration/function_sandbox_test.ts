@@ -6,7 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { Code, ConveyorError, UnansweredError } from "../../lib/base/errors.ts";
-import type { HostedFunction } from "../../lib/function/hosted_function.ts";
+import type { HostedFunction } from "../../lib/functions/hosted_function.ts";
 import { hosted, resultsOf } from "../fixtures/drivers/function_calls.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { until } from "../fixtures/time/until.ts";

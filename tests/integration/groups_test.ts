@@ -11,7 +11,7 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { onlyItem } from "../../lib/net/only_item.ts";
+import { onlyItem } from "../../lib/core/net/only_item.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { RouterSetup } from "../fixtures/routers/router_setup.ts";

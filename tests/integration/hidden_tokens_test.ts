@@ -2,8 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { configureLog } from "../../lib/base/log.ts";
-import { HiddenTokens } from "../../lib/hosting/addresses/hidden_tokens.ts";
-import type { CallContext } from "../../lib/net/rpc/handler.ts";
+import { HiddenTokens } from "../../lib/router/hosting/addresses/hidden_tokens.ts";
+import type { CallContext } from "../../lib/core/net/rpc/handler.ts";
 import { LookupStatus } from "../../proto/messages/lookup.ts";
 import { WriteStatus } from "../../proto/messages/sink.ts";
 import { TransformStatus } from "../../proto/messages/transform.ts";

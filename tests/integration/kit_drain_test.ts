@@ -15,7 +15,7 @@ import {
   serveSink,
   serveSource,
   serveTransform,
-} from "../../lib/connector/connector.ts";
+} from "../../lib/sdk/mod.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { recordOf } from "../fixtures/services/transform_server.ts";

@@ -17,7 +17,7 @@ import {
   serveTransform,
 } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { Channel } from "../../lib/net/channel.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { HealthCheckResponseServingStatus as Serving } from "../../proto/messages/health.ts";
 import { healthService, sinkService } from "../../proto/services.ts";
 import { ctl } from "../fixtures/process/ctl.ts";

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { log } from "../../lib/base/log.ts";
-import { letterFileName } from "../../lib/command/letters/letter_file.ts";
+import { letterFileName } from "../../lib/cli/commands/dead_letters/letter_file.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import {
   configureLog,

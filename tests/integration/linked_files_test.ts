@@ -1,7 +1,7 @@
 /** Deno opens no SQLite file behind a link, and systemd makes the data directory one. */
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
-import { hasFatalDamage } from "../../lib/metadata/store/fatal_damage.ts";
+import { hasFatalDamage } from "../../lib/core/cluster/store/fatal_damage.ts";
 import { Shop } from "../connectors/disk/shop.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";

@@ -5,16 +5,16 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { GrpcTransport } from "../../lib/metadata/consensus/grpc_transport.ts";
-import type { Member } from "../../lib/metadata/consensus/members.ts";
-import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
-import { MetadataNode } from "../../lib/metadata/consensus/metadata_node.ts";
-import { PeerGate } from "../../lib/metadata/consensus/peer_gate.ts";
-import { Replicated } from "../../lib/metadata/consensus/replicated.ts";
-import { resolveConsensusOptions } from "../../lib/metadata/consensus/settings.ts";
-import type { RaftPeerPort } from "../../lib/metadata/consensus/transport.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
-import { RaftHandler } from "../../lib/router/handlers/raft_handler.ts";
+import { GrpcTransport } from "../../lib/core/cluster/consensus/grpc_transport.ts";
+import type { Member } from "../../lib/core/cluster/consensus/members.ts";
+import type { LeaderPort } from "../../lib/core/cluster/consensus/metadata.ts";
+import { MetadataNode } from "../../lib/core/cluster/consensus/metadata_node.ts";
+import { PeerGate } from "../../lib/core/cluster/consensus/peer_gate.ts";
+import { Replicated } from "../../lib/core/cluster/consensus/replicated.ts";
+import { resolveConsensusOptions } from "../../lib/core/cluster/consensus/settings.ts";
+import type { RaftPeerPort } from "../../lib/core/cluster/consensus/transport.ts";
+import { RpcServer } from "../../lib/core/net/rpc/server.ts";
+import { RaftHandler } from "../../lib/router/handlers/cluster/raft_handler.ts";
 import { ListMachine } from "../fixtures/consensus/list_machine.ts";
 import { until } from "../fixtures/consensus/metadata_cluster.ts";
 import { raftService } from "../fixtures/consensus/raft_peer.ts";

@@ -6,7 +6,7 @@ import { assertEquals } from "@std/assert";
 import { type Record, Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { Channel } from "../../lib/net/channel.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { sidecarDataService } from "../../proto/services.ts";
 import {
   numberOf,

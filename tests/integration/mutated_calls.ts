@@ -16,7 +16,7 @@ import {
 import { serveSink } from "@conveyor/grpc/connector";
 import type { Random } from "../../lib/base/random.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { Channel } from "../../lib/net/channel.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { type Method, rawMethod, serviceOf } from "../../proto/service.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";

@@ -273,7 +273,7 @@ Deno.test("a sidecar serves a pushed and a pulled source while stuck pipelines h
   await using pulled = await servePulled(outage.promise);
   await using setup = await RouterSetup.start();
   await using sidecar = new ServerProcess([], {
-    script: "lib/sidecar/main.ts",
+    script: "lib/cli/sidecar_main.ts",
     deno: onLoopback,
     env: {
       ...limitedTo(limitMib),

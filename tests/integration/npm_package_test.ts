@@ -9,11 +9,11 @@ import {
   assertStringIncludes,
   fail,
 } from "@std/assert";
-import { builtins } from "../../lib/builtin/connectors.ts";
-import { moves } from "../../lib/cutover/moves.ts";
-import { zstdFrame } from "../../lib/formats/zstd.ts";
+import { builtins } from "../../lib/connectors/connectors.ts";
+import { moves } from "../../lib/connectors/cutovers.ts";
+import { zstdFrame } from "../../lib/connectors/shared/formats/zstd.ts";
 import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
-import { serveTransform } from "../../lib/connector/connector.ts";
+import { serveTransform } from "../../lib/sdk/mod.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
@@ -193,7 +193,7 @@ async function useBundle(user: Shell): Promise<void> {
   const stack = await user.output(`cat > drivers.js <<'END'
     const lib = "./${dist}/command/lib";
     for (const name of ${JSON.stringify(names)}) {
-      const all = await import(lib + "/builtin/" + name + "/definition.js");
+      const all = await import(lib + "/connectors/" + name + "/definition.js");
       const { source, sink, lookup } = Object.values(all).find((each) => each.name === name);
       for (const spec of [source, sink, lookup]) {
         for (const load of ["load", "loadMirror", "loadAggregate"]) await spec?.[load]?.();
@@ -201,8 +201,8 @@ async function useBundle(user: Shell): Promise<void> {
     }
     for (const name of ${
     JSON.stringify([...moves.keys()])
-  }) await import(lib + "/cutover/" + name + "/move.js");
-    const { validatorOf } = await import(lib + "/formats/json_schema/validator.js");
+  }) await import(lib + "/connectors/" + name + "/cutover/move.js");
+    const { validatorOf } = await import(lib + "/connectors/shared/formats/json_schema/validator.js");
     try { validatorOf() } catch (error) { console.log(error.stack) }
 END
     deno run -A --node-modules-dir=manual drivers.js`);

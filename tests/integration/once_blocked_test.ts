@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { Code, ConveyorError, runOnce } from "@conveyor/grpc";
 import { serveTransform } from "@conveyor/grpc/connector";
-import { blockedWaitMs } from "../../lib/once/once_run.ts";
+import { blockedWaitMs } from "../../lib/router/once/once_run.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
 const read = { connector: { file: { path: "in.csv", types: "text" } } };

@@ -5,7 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { serveSource, serveTransform } from "../../lib/connector/connector.ts";
+import { serveSource, serveTransform } from "../../lib/sdk/mod.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
 const options = { address: "127.0.0.1:0", signals: false };

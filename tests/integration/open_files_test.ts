@@ -175,7 +175,7 @@ testOrSkip(
       ...["--listen-host", hostname, "--pod-ip", hostname],
       ...["--grpc-port", `${port}`, "--http-addr", at(http)],
       ...["--local-services", "orders=source"],
-    ], { script: "lib/sidecar/main.ts", deno: onLoopback });
+    ], { script: "lib/cli/sidecar_main.ts", deno: onLoopback });
     await sidecar.line("is ready");
     {
       using _sink = await shortage(sink, [path]);

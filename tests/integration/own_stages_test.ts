@@ -1,7 +1,7 @@
 /** Iterables, closures and callbacks as stages of `runOnce`. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
+import { creditWindowRecords } from "../../lib/core/limits.ts";
 import {
   Code,
   ConveyorError,

@@ -24,14 +24,14 @@ import { ownerKey } from "../../lib/base/metadata_keys.ts";
 import {
   helloFrame,
   readFrame,
-} from "../../lib/metadata/consensus/raft_frame.ts";
-import type { Hello } from "../../lib/metadata/consensus/transport.ts";
-import { commandLevel } from "../../lib/metadata/state/command_levels.ts";
-import { ownerTrailer } from "../../lib/net/access/owner_file.ts";
-import { newRouterSecret } from "../../lib/net/access/router_secret.ts";
-import { Channel } from "../../lib/net/channel.ts";
-import { onlyItem } from "../../lib/net/only_item.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
+} from "../../lib/core/cluster/consensus/raft_frame.ts";
+import type { Hello } from "../../lib/core/cluster/consensus/transport.ts";
+import { commandLevel } from "../../lib/core/cluster/state/command_levels.ts";
+import { ownerTrailer } from "../../lib/core/net/access/owner_file.ts";
+import { newRouterSecret } from "../../lib/core/net/access/router_secret.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
+import { onlyItem } from "../../lib/core/net/only_item.ts";
+import { RpcServer } from "../../lib/core/net/rpc/server.ts";
 import {
   backupService,
   clusterService,

@@ -11,7 +11,7 @@ import {
   type RecordOutcome,
   StageType,
 } from "@conveyor/grpc";
-import { trimHeap } from "../../lib/cli/heap_trim.ts";
+import { trimHeap } from "../../lib/cli/process/heap_trim.ts";
 import { routerParts } from "../../lib/router/router_parts.ts";
 import {
   line,

@@ -20,7 +20,7 @@ import {
 } from "@conveyor/grpc";
 import { serveSink, serveTransform } from "@conveyor/grpc/connector";
 import { pause } from "../../lib/base/pause.ts";
-import { callGoalMs } from "../../lib/records/flow/scheduling/limits.ts";
+import { callGoalMs } from "../../lib/core/flow/scheduling/limits.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import {

@@ -15,7 +15,7 @@ import {
   Sidecar,
   SourceClient,
 } from "@conveyor/grpc";
-import { Channel } from "../../lib/net/channel.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { pause } from "../../lib/base/pause.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { PushRequest } from "../../proto/messages/source.ts";

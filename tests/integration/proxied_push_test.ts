@@ -7,7 +7,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { SourceClient } from "../../clients/source_client.ts";
 import { ConveyorError } from "../../lib/base/errors.ts";
 import { onWarning } from "../../lib/base/log.ts";
-import { serveSink } from "../../lib/connector/connector.ts";
+import { serveSink } from "../../lib/sdk/mod.ts";
 import { AckStatus } from "../../proto/messages/source.ts";
 import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { cuts, cuttingProxy } from "../fixtures/net/cutting_proxy.ts";

@@ -5,7 +5,7 @@
  */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
-import { AdminClient } from "../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../lib/pipelines/apply/admin_client.ts";
 import { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { RegistryClient } from "../../clients/registry_client.ts";
@@ -20,8 +20,8 @@ import {
   serveSink,
   serveSource,
   serveTransform,
-} from "../../lib/connector/connector.ts";
-import type { Transport } from "../../lib/net/transport.ts";
+} from "../../lib/sdk/mod.ts";
+import type { Transport } from "../../lib/core/net/transport.ts";
 import type { ListDeadLettersRequest } from "../../proto/messages/dead_letters.ts";
 import { EventType } from "../../proto/messages/registry.ts";
 import { EventType as AssignmentEvent } from "../../proto/messages/sidecar.ts";

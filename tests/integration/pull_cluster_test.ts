@@ -14,7 +14,7 @@ import {
   serveSource,
   type SourceHandlers,
 } from "@conveyor/grpc/connector";
-import { nodeLeaseMs } from "../../lib/metadata/limits.ts";
+import { nodeLeaseMs } from "../../lib/core/cluster/limits.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
 import { Consumer, pulledLine } from "../fixtures/services/consumer.ts";

@@ -7,7 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
+import { creditWindowRecords } from "../../lib/core/limits.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { Killable } from "../fixtures/process/killable.ts";
 import { line } from "../fixtures/routers/router_setup.ts";

@@ -4,8 +4,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { serveSink } from "../../lib/connector/connector.ts";
-import { Channel } from "../../lib/net/channel.ts";
+import { serveSink } from "../../lib/sdk/mod.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { pythonTest as test } from "../fixtures/services/python.ts";
 import {

@@ -6,7 +6,7 @@
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { Channel } from "../../lib/net/channel.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import { clusterService } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { KvClient } from "../fixtures/consensus/kv_client.ts";

@@ -3,7 +3,7 @@
  * processes, with ports that are taken, secrets that are missing, and a folder that changes like a ConfigMap.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { AdminClient } from "../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../lib/pipelines/apply/admin_client.ts";
 import { SourceClient } from "../../clients/source_client.ts";
 import { RouterServer } from "../../lib/router/router_server.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";

@@ -88,7 +88,7 @@ Deno.test("a Deno project can link to the sources of the package", async () => {
   };
   // With these packages, and with versions from the lock, no registry is asked: it may not answer.
   const offline = ["std_cli", "std_log", "std_assert"]
-    .map((name) => `${root}lib/offline/${name}`);
+    .map((name) => `${root}lib/base/offline/${name}`);
   const folder = await Deno.makeTempDir();
   const { workspace, ...locked } = JSON.parse(
     await Deno.readTextFile(`${root}deno.lock`),

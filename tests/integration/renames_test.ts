@@ -6,7 +6,7 @@ import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import type { TestRouter } from "../fixtures/routers/test_router.ts";
 import { until } from "../fixtures/time/until.ts";
-import { AdminClient } from "../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../lib/pipelines/apply/admin_client.ts";
 
 class Shop implements AsyncDisposable {
   readonly folder = Deno.makeTempDirSync();

@@ -4,7 +4,7 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
-import { type Role, roles } from "../../lib/net/access/roles.ts";
+import { type Role, roles } from "../../lib/core/net/access/roles.ts";
 import { LoopbackApi } from "../fixtures/mocks/loopback_api.ts";
 import { lines } from "../fixtures/net/command_roles.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";

@@ -14,11 +14,11 @@ import {
 } from "@conveyor/grpc";
 import { asConveyorError, type ConveyorError } from "../../lib/base/errors.ts";
 import { configureLog } from "../../lib/base/log.ts";
-import { serveHandlers } from "../../lib/kit/serve.ts";
-import { permittedAt } from "../../lib/net/access/method_roles.ts";
-import { type Role, roles } from "../../lib/net/access/roles.ts";
-import { tokenLine } from "../../lib/net/access/tokens_file.ts";
-import { Channel } from "../../lib/net/channel.ts";
+import { serveHandlers } from "../../lib/sdk/serve.ts";
+import { permittedAt } from "../../lib/core/net/access/method_roles.ts";
+import { type Role, roles } from "../../lib/core/net/access/roles.ts";
+import { tokenLine } from "../../lib/core/net/access/tokens_file.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
 import {
   type SinkServiceMethods,
   WriteStatus,

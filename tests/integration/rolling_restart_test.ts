@@ -6,7 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { connect, createServer, type Socket } from "node:net";
 import { pause } from "../../lib/base/pause.ts";
-import { grpc } from "../../lib/net/runtime/grpc.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { onLoopback } from "../fixtures/routers/hosted_router.ts";

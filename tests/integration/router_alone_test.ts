@@ -1,6 +1,6 @@
 /** The export `./router` in a stand-in for a binary. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { serveSink } from "../../lib/connector/connector.ts";
+import { serveSink } from "../../lib/sdk/mod.ts";
 import { SourceClient } from "../../clients/mod.ts";
 import { copyBinaryFiles } from "../fixtures/process/binary_files.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";

@@ -10,8 +10,8 @@ import {
   CompressionType,
   RegistryClient,
 } from "@conveyor/grpc";
-import { BackupReader } from "../../lib/metadata/backup/backup_format.ts";
-import { SnapshotReader } from "../../lib/metadata/state/snapshot_reader.ts";
+import { BackupReader } from "../../lib/core/cluster/backup/backup_format.ts";
+import { SnapshotReader } from "../../lib/core/cluster/state/snapshot_reader.ts";
 import type { SnapshotEntry } from "../../proto/messages/state.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";

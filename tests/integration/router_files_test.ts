@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { existsSync, globSync, symlinkSync, writeFileSync } from "node:fs";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
-import { routerFileTest } from "../../lib/connector/files/granted_path.ts";
+import { routerFileTest } from "../../lib/connectors/shared/files/granted_path.ts";
 import { readSource } from "../../lib/pack/package_files.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { chainOf, on } from "../fixtures/routers/chains.ts";

@@ -12,7 +12,7 @@ import {
   type Record,
   StageType,
 } from "@conveyor/grpc";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
+import { creditWindowRecords } from "../../lib/core/limits.ts";
 import {
   line,
   numberOf,

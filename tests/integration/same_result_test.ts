@@ -1,6 +1,6 @@
 /** The same code gives the same result as a function, as a closure and in the kit, unless its snippet says why not. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { serveTransform } from "../../lib/connector/connector.ts";
+import { serveTransform } from "../../lib/sdk/mod.ts";
 import { Code, configureLog, ConveyorError, runOnce } from "../../mod.ts";
 import {
   attempts,

@@ -5,7 +5,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { connectTimeoutMs } from "../../lib/net/limits.ts";
+import { connectTimeoutMs } from "../../lib/core/net/limits.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";

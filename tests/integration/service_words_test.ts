@@ -18,8 +18,8 @@ import {
 import { serveSink } from "@conveyor/grpc/connector";
 import { configureLog } from "../../lib/base/log.ts";
 import { ownerKey } from "../../lib/base/metadata_keys.ts";
-import { Channel } from "../../lib/net/channel.ts";
-import { onlyItem } from "../../lib/net/only_item.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
+import { onlyItem } from "../../lib/core/net/only_item.ts";
 import {
   adminService,
   sidecarDataService,

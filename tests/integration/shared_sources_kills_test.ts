@@ -80,7 +80,7 @@ async function startSite(stack: AsyncDisposableStack): Promise<Site> {
   }
   const [port] = freePorts(1);
   const sidecar = new Killable(
-    new URL("../../lib/sidecar/main.ts", import.meta.url),
+    new URL("../../lib/cli/sidecar_main.ts", import.meta.url),
     ...["--sidecar-id", "pod", "--cluster-endpoint", urls.join()],
     ...["--listen-host", "127.0.0.1", "--grpc-port", `${port}`],
     ...["--heartbeat-interval-secs", "1", "--local-services", local.join()],

@@ -11,7 +11,7 @@ import {
 } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { answers } from "../../lib/base/released_texts.ts";
-import { commandBytesMax } from "../../lib/metadata/limits.ts";
+import { commandBytesMax } from "../../lib/core/cluster/limits.ts";
 import { routerParts } from "../../lib/router/router_parts.ts";
 import { reader, readers } from "../fixtures/routers/shared_load.ts";
 import {

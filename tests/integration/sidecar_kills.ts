@@ -12,8 +12,8 @@ import { seededRandom } from "../fixtures/seeded_random.ts";
 import {
   leaseSweepMs,
   leaseTtlPerHeartbeat,
-} from "../../lib/metadata/limits.ts";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
+} from "../../lib/core/cluster/limits.ts";
+import { creditWindowRecords } from "../../lib/core/limits.ts";
 import { manyRows } from "../demo/dataset.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { RouterNode } from "../fixtures/routers/router_cluster.ts";

@@ -21,9 +21,9 @@ import {
   serveTransform,
 } from "@conveyor/grpc/connector";
 import { RouterChannel } from "../../clients/router_channel.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
-import { dataPlaneService } from "../../lib/router/handlers/data_plane_handler.ts";
+import { RpcServer } from "../../lib/core/net/rpc/server.ts";
+import { creditWindowRecords } from "../../lib/core/limits.ts";
+import { dataPlaneService } from "../../lib/router/handlers/source/data_plane_handler.ts";
 import { nameFrom, requestIdOf } from "../../lib/router/handlers/request_id.ts";
 import { sidecarService } from "../../proto/services.ts";
 import { untilHealth } from "../fixtures/routers/fake_router.ts";

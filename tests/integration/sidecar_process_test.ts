@@ -1,5 +1,5 @@
 /**
- * Goal: `lib/sidecar/main.ts` names the variable of each invalid value, and the permissions that it needs.
+ * Goal: `lib/cli/sidecar_main.ts` names the variable of each invalid value, and the permissions that it needs.
  * Method: the real process with a real environment.
  */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
@@ -17,7 +17,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 
-const script = "lib/sidecar/main.ts";
+const script = "lib/cli/sidecar_main.ts";
 const pod = { SIDECAR_ID: "pod-1", POD_IP: "127.0.0.1", GRPC_PORT: "0" };
 
 for (

@@ -10,7 +10,7 @@ import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { Code } from "../../lib/base/errors.ts";
 import { onWarning } from "../../lib/base/log.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
+import { RpcServer } from "../../lib/core/net/rpc/server.ts";
 import { discover } from "../../lib/sidecar/discovery.ts";
 import type {
   SidecarCoordinatorMethods,

@@ -15,8 +15,8 @@ import {
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { TailClient } from "../../clients/tail_client.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { Channel } from "../../lib/net/channel.ts";
-import { onlyItem } from "../../lib/net/only_item.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
+import { onlyItem } from "../../lib/core/net/only_item.ts";
 import { sidecarDataService } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";

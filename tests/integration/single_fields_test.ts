@@ -12,9 +12,9 @@ import {
   ServiceType,
   WriteStatus,
 } from "@conveyor/grpc";
-import { Channel } from "../../lib/net/channel.ts";
-import { onlyItem } from "../../lib/net/only_item.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
+import { onlyItem } from "../../lib/core/net/only_item.ts";
+import { RpcServer } from "../../lib/core/net/rpc/server.ts";
 import { descriptorSetBase64 } from "../../proto/descriptor_set.ts";
 import { FieldReader } from "../../proto/field_reader.ts";
 import type { SinkServiceMethods } from "../../proto/messages/sink.ts";

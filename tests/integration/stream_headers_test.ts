@@ -7,10 +7,13 @@ import { Sidecar } from "@conveyor/grpc";
 import { serveSink, serveTransform } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
-import type { CallContext } from "../../lib/net/rpc/handler.ts";
-import { reflectionServices } from "../../lib/net/rpc/reflection.ts";
-import { grpc } from "../../lib/net/runtime/grpc.ts";
-import { bufferOf, bytesOf } from "../../lib/net/runtime/message_stream.ts";
+import type { CallContext } from "../../lib/core/net/rpc/handler.ts";
+import { reflectionServices } from "../../lib/core/net/rpc/reflection.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
+import {
+  bufferOf,
+  bytesOf,
+} from "../../lib/core/net/runtime/message_stream.ts";
 import { RouterPass } from "../../lib/sidecar/router_pass.ts";
 import type { Method } from "../../proto/service.ts";
 import * as services from "../../proto/services.ts";

@@ -84,7 +84,7 @@ Deno.test(`two sinks and two sources swap their addresses ${swaps} times`, async
   // After every other swap, the sidecar's address of billing is that of archive.
   await using sidecar = new ServerProcess(["--listen-host", "127.0.0.1"], {
     ...loopback,
-    script: "lib/sidecar/main.ts",
+    script: "lib/cli/sidecar_main.ts",
     env: {
       SIDECAR_ID: "pod",
       GRPC_PORT: "0",

@@ -4,8 +4,8 @@
  * at a follower and through the team's sidecar. No leak checks: grpc-js may still be dialling the dead sidecar.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import type { Role } from "../../lib/net/access/roles.ts";
-import { SidecarSecret } from "../../lib/net/access/sidecar_secret.ts";
+import type { Role } from "../../lib/core/net/access/roles.ts";
+import { SidecarSecret } from "../../lib/core/net/access/sidecar_secret.ts";
 import { untriedCommands } from "../fixtures/net/command_roles.ts";
 import { ctlProcess } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";

@@ -15,10 +15,10 @@ import {
 } from "@conveyor/grpc";
 import { asConveyorError, ConveyorError } from "../../lib/base/errors.ts";
 import { configureLog } from "../../lib/base/log.ts";
-import { permittedAt } from "../../lib/net/access/method_roles.ts";
-import type { Role } from "../../lib/net/access/roles.ts";
-import { Channel } from "../../lib/net/channel.ts";
-import { onlyItem } from "../../lib/net/only_item.ts";
+import { permittedAt } from "../../lib/core/net/access/method_roles.ts";
+import type { Role } from "../../lib/core/net/access/roles.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
+import { onlyItem } from "../../lib/core/net/only_item.ts";
 import { codecOf } from "../../proto/codec.ts";
 import { type Field, Type } from "../../proto/declarations.ts";
 import { schema } from "../../proto/schema.ts";

@@ -61,7 +61,7 @@ class Site extends AsyncDisposableStack {
   }
 
   async sidecar(team: string, store: string, mode: string, token: string) {
-    const sidecar = await this.#restart(team, "lib/sidecar/main.ts", [
+    const sidecar = await this.#restart(team, "lib/cli/sidecar_main.ts", [
       ...["--sidecar-id", `${team}-1`, "--listen-host", "127.0.0.1"],
       ...["--pod-ip", "127.0.0.1", "--cluster-endpoint", this.routers.join()],
       ...["--grpc-port", new URL(this.podUrl(team)).port],

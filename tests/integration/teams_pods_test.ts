@@ -16,9 +16,9 @@ import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import { configureLog } from "../../lib/base/log.ts";
 import { serviceToken } from "../../lib/base/service_token.ts";
-import { Channel } from "../../lib/net/channel.ts";
-import { onlyItem } from "../../lib/net/only_item.ts";
-import { tailService } from "../../lib/router/handlers/tail_handler.ts";
+import { Channel } from "../../lib/core/net/channel.ts";
+import { onlyItem } from "../../lib/core/net/only_item.ts";
+import { tailService } from "../../lib/router/handlers/admin/tail_handler.ts";
 import { ServiceType } from "../../proto/messages/sidecar.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
@@ -442,7 +442,7 @@ Deno.test(
         ...["--cluster-endpoint", cluster.url, "--node-token-file", tokenFile],
         ...["--listen-host", "127.0.0.1", "--pod-ip", "127.0.0.1"],
         ...["--grpc-port", "0", "--http-addr", "127.0.0.1:0"],
-      ], { script: "lib/sidecar/main.ts" }),
+      ], { script: "lib/cli/sidecar_main.ts" }),
     );
     await pod.url();
     cluster.router.renew({

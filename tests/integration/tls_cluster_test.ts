@@ -106,7 +106,7 @@ test("nodes, services, a sidecar and clients reach each other in a cluster with 
 
   const pod = stack.use(
     new ServerProcess([...flags, "--listen-host", "localhost"], {
-      script: "lib/sidecar/main.ts",
+      script: "lib/cli/sidecar_main.ts",
       env: {
         SIDECAR_ID: "pod-1",
         GRPC_PORT: "0",

@@ -121,7 +121,7 @@ Deno.test(
       const pod = (id: string, services: string, ...flags: string[]) =>
         stack.use(
           new ServerProcess(["--listen-host", "127.0.0.1", ...flags], {
-            script: "lib/sidecar/main.ts",
+            script: "lib/cli/sidecar_main.ts",
             env: {
               SIDECAR_ID: id,
               GRPC_PORT: "0",

@@ -4,10 +4,10 @@
  * `memory_test.ts` walks the bounds that follow a memory limit.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { readPipelines } from "../../lib/apply/pipeline_file.ts";
-import { sheetColumnsMax } from "../../lib/formats/limits.ts";
-import { TableWarnings } from "../../lib/formats/table_warnings.ts";
-import { pipelineStagesMax } from "../../lib/records/limits.ts";
+import { readPipelines } from "../../lib/pipelines/files/pipeline_file.ts";
+import { sheetColumnsMax } from "../../lib/connectors/shared/formats/limits.ts";
+import { TableWarnings } from "../../lib/connectors/shared/formats/table_warnings.ts";
+import { pipelineStagesMax } from "../../lib/core/limits.ts";
 import { statedLimits } from "../fixtures/manual/limits_page.ts";
 import { largeTrials, smallTrials } from "./trials/all.ts";
 import { untried } from "./trials/others.ts";

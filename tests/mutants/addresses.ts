@@ -3,16 +3,16 @@ import type { Mutant } from "./mutant.ts";
 
 export const addressMutants: readonly Mutant[] = [{
   name: "addresses: a router without tokens takes every interface",
-  job: "lib/net/access/exposure",
+  job: "lib/core/net/access/exposure",
   edits: [{
-    file: "lib/net/access/exposure.ts",
+    file: "lib/core/net/access/exposure.ts",
     from: 'servesOthers ? "0.0.0.0" : "127.0.0.1"',
     to: '"0.0.0.0"',
   }],
 }, {
   name:
     "addresses: a router without tokens advertises itself to other machines",
-  job: "lib/net/access/exposure",
+  job: "lib/core/net/access/exposure",
   edits: [{
     file: "lib/router/listen_addresses.ts",
     from: "...advertised(ownUrl),",
@@ -20,17 +20,17 @@ export const addressMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "addresses: a sidecar's own token counts as protection",
-  job: "lib/cli/sidecar_settings",
+  job: "lib/cli/settings/sidecar_settings",
   edits: [{
-    file: "lib/net/access/exposure.ts",
+    file: "lib/core/net/access/exposure.ts",
     from: "access?.tokens ??",
     to: "access?.tokens ?? access?.nodeToken ??",
   }],
 }, {
   name: "addresses: /metrics is open although tokens are required",
-  job: "lib/net/access/exposure",
+  job: "lib/core/net/access/exposure",
   edits: [{
-    file: "lib/net/access/access.ts",
+    file: "lib/core/net/access/access.ts",
     from: "this.isRequired || undefined",
     to: "undefined",
   }],
@@ -39,7 +39,7 @@ export const addressMutants: readonly Mutant[] = [{
   job: "integration/closed_routers",
   filter: "the HTTP port",
   edits: [{
-    file: "lib/net/access/guard.ts",
+    file: "lib/core/net/access/guard.ts",
     from: '"httpAddr", sockets, tls,',
     to: '"httpAddr", sockets,',
   }],
@@ -54,41 +54,41 @@ export const addressMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "addresses: a service of the kit takes every interface",
-  job: "lib/kit/default_address",
+  job: "lib/sdk/default_address",
   edits: [{
-    file: "lib/kit/default_address.ts",
+    file: "lib/sdk/default_address.ts",
     from: 'checksCallers ? "0.0.0.0" : "127.0.0.1"',
     to: '"0.0.0.0"',
   }],
 }, {
   name: "addresses: the certificate of a sidecar passes for a router's",
-  job: "lib/command/access/folders",
+  job: "lib/cli/commands/access/folders",
   edits: [{
-    file: "lib/net/tls/server_names.ts",
+    file: "lib/core/net/tls/server_names.ts",
     from: "isSidecar ? [sidecarName, routerName] : [routerName]",
     to: "[sidecarName, routerName]",
   }],
 }, {
   name: "addresses: any authority can vouch for the name conveyor",
-  job: "lib/net/tls/server_names",
+  job: "lib/core/net/tls/server_names",
   edits: [{
-    file: "lib/net/tls/server_names.ts",
+    file: "lib/core/net/tls/server_names.ts",
     from: "if (certificate.issuer?.CN !== authorityName) return fault;",
     to: "",
   }],
 }, {
   name: "addresses: the command sends the operator's token in plain text",
-  job: "lib/command/access/folders",
+  job: "lib/cli/commands/access/folders",
   edits: [{
-    file: "lib/command/operator_folder.ts",
+    file: "lib/cli/operator_folder.ts",
     from: "if (!isEncrypted && !this.#isNamed) return undefined;",
     to: "",
   }],
 }, {
   name: "addresses: a pipeline can read the authority's key",
-  job: "lib/cli/access_dir",
+  job: "lib/cli/settings/access_dir",
   edits: [{
-    file: "lib/cli/connector_settings.ts",
+    file: "lib/cli/settings/connector_settings.ts",
     from: "paths.push(...secretsIn(accessDir));",
     to: ";",
   }],

@@ -3,25 +3,25 @@ import type { Mutant } from "./mutant.ts";
 
 export const alertMutants: readonly Mutant[] = [{
   name: "refused requests of a scanner open a problem",
-  job: "lib/hosting/stages/refusal_streak",
+  job: "lib/router/hosting/stages/refusal_streak",
   edits: [{
-    file: "lib/hosting/stages/refusal_streak.ts",
+    file: "lib/router/hosting/stages/refusal_streak.ts",
     from: "lasts || isFamiliar &&",
     to: "lasts ||",
   }],
 }, {
   name: "refused tokens of an unknown program open a problem",
-  job: "lib/hosting/stages/refusal_streak",
+  job: "lib/router/hosting/stages/refusal_streak",
   edits: [{
-    file: "lib/hosting/stages/refusal_streak.ts",
+    file: "lib/router/hosting/stages/refusal_streak.ts",
     from: "!isNew(missed.program, note)",
     to: "true",
   }],
 }, {
   name: "refused requests just after an accepted one are forgotten",
-  job: "lib/hosting/stages/refusal_streak",
+  job: "lib/router/hosting/stages/refusal_streak",
   edits: [{
-    file: "lib/connector/http/request_tally.ts",
+    file: "lib/connectors/shared/http/request_tally.ts",
     from: "if (!report.hasAccepted)",
     to: "if (report)",
   }],

@@ -1,7 +1,7 @@
 /** Bugs that misread the answer of a server, or change a message. */
 import type { Mutant } from "./mutant.ts";
 
-const sender = "lib/builtin/http/sender.ts";
+const sender = "lib/connectors/http/sender.ts";
 const job = "connectors/http/answers";
 
 export const answerMutants: readonly Mutant[] = [{
@@ -24,23 +24,23 @@ export const answerMutants: readonly Mutant[] = [{
   name: "answers: the charset of a webhook is ignored",
   job,
   edits: [{
-    file: "lib/builtin/http/request_records.ts",
+    file: "lib/connectors/http/request_records.ts",
     from: "options.encoding ?? charsetOf(contentType)",
     to: "options.encoding",
   }],
 }, {
   name: "answers: a repeated header keeps only its last value",
-  job: "lib/builtin/kafka/fetched_records",
+  job: "lib/connectors/kafka/fetched_records",
   edits: [{
-    file: "lib/builtin/kafka/fetched_records.ts",
+    file: "lib/connectors/kafka/fetched_records.ts",
     from: "isPlain = false",
     to: "isPlain = true",
   }],
 }, {
   name: "answers: a retention that is unknown for a moment counts as endless",
-  job: "lib/builtin/kafka/retentions",
+  job: "lib/connectors/kafka/retentions",
   edits: [{
-    file: "lib/builtin/kafka/topic_checks.ts",
+    file: "lib/connectors/kafka/topic_checks.ts",
     from: "if (!error.canRetry) continue;",
     to: "if (error) continue;",
   }],
@@ -49,7 +49,7 @@ export const answerMutants: readonly Mutant[] = [{
   job: "connectors/kafka/kafka",
   args: ["has expired"],
   edits: [{
-    file: "lib/builtin/kafka/retentions.ts",
+    file: "lib/connectors/kafka/retentions.ts",
     from: "timesMs[i] = nowMs;",
     to: "continue;",
   }],

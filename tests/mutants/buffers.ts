@@ -6,7 +6,7 @@ type Bug = readonly [name: string, file: string, from: string, to: string];
 function caughtBy(job: string, filter: string, ...bugs: Bug[]): Mutant[] {
   return bugs.map(([name, file, from, to]) => ({
     name: `disk buffer ${name}`,
-    edits: [{ file: `lib/builtin/disk/${file}.ts`, from, to }],
+    edits: [{ file: `lib/connectors/disk/${file}.ts`, from, to }],
     job: `connectors/disk/${job}`,
     filter,
   }));
@@ -52,7 +52,7 @@ export const bufferMutants: readonly Mutant[] = [
   {
     name: "disk buffer forgets a reset for some sinks after damage",
     edits: [{
-      file: "lib/builtin/disk/definition.ts",
+      file: "lib/connectors/disk/definition.ts",
       from: "log: lineOf(id)",
       to: "log: id",
     }],
@@ -62,7 +62,7 @@ export const bufferMutants: readonly Mutant[] = [
   {
     name: "disk buffer stays unread after a restore",
     edits: [{
-      file: "lib/router/handlers/backup_handler.ts",
+      file: "lib/router/handlers/cluster/backup_handler.ts",
       from: "await buffers.require(snapshotId);",
       to: "",
     }],
@@ -72,7 +72,7 @@ export const bufferMutants: readonly Mutant[] = [
   {
     name: "disk buffer outlives its pipeline after a kill",
     edits: [{
-      file: "lib/hosting/stages/hosted_lifecycle.ts",
+      file: "lib/router/hosting/stages/hosted_lifecycle.ts",
       from: "return noteDeletion(dataDir, plan)",
       to: "return undefined",
     }],

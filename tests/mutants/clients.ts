@@ -38,7 +38,7 @@ export const clientMutants: readonly Mutant[] = [{
   job: "clients/records",
   filter: "refuses a view",
   edits: [{
-    file: "lib/data/output_rules.ts",
+    file: "lib/core/records/output_rules.ts",
     from: "fault !== undefined",
     to: "fault !== undefined && !record.key",
   }],

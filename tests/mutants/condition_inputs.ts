@@ -1,12 +1,12 @@
 /** Bugs that would misread a time, an empty cell or a settings file, or delete a table's history. */
 import type { Mutant } from "./mutant.ts";
 
-const times = "lib/records/pipeline/expression_times.ts";
-const timesJob = "lib/records/pipeline/expression_times";
-const values = "lib/records/pipeline/time_values.ts";
-const valuesJob = "lib/records/pipeline/time_values";
-const settings = "lib/cli/config_file.ts";
-const settingsJob = "lib/cli/config_file";
+const times = "lib/core/topology/expressions/expression_times.ts";
+const timesJob = "lib/core/topology/expressions/expression_times";
+const values = "lib/core/topology/expressions/time_values.ts";
+const valuesJob = "lib/core/topology/expressions/time_values";
+const settings = "lib/cli/settings/config_file.ts";
+const settingsJob = "lib/cli/settings/config_file";
 
 export const conditionInputMutants: readonly Mutant[] = [{
   name: "inputs: a time with microseconds and an offset fails",
@@ -39,11 +39,11 @@ export const conditionInputMutants: readonly Mutant[] = [{
 }, {
   name: "inputs: an empty cell is 0",
   edits: [{
-    file: "lib/records/pipeline/text_mismatch.ts",
+    file: "lib/core/topology/expressions/text_mismatch.ts",
     from: 'if (values[0] === "") return new Error(empty);',
     to: "",
   }],
-  job: "lib/records/pipeline/text_mismatch",
+  job: "lib/core/topology/expressions/text_mismatch",
 }, {
   name: "inputs: timestamp() guesses the form of a text",
   edits: [{
@@ -89,7 +89,7 @@ export const conditionInputMutants: readonly Mutant[] = [{
 }, {
   name: "iceberg: the sink expires snapshots against the table's own rule",
   edits: [{
-    file: "lib/command/init/templates.ts",
+    file: "lib/cli/commands/init/templates.ts",
     from: " or has_own_retention(table):",
     to: ":",
   }],

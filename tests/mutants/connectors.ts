@@ -3,28 +3,28 @@ import type { Mutant } from "./mutant.ts";
 
 export const connectorMutants: readonly Mutant[] = [{
   name: "a pattern in a bucket also reads the folders below it",
-  job: "lib/builtin/addresses",
+  job: "lib/connectors/addresses",
   filter: "stays in its folder",
   edits: [{
-    file: "lib/builtin/file/path_pattern.ts",
+    file: "lib/connectors/file/path_pattern.ts",
     from: "below.below(steps, folder, false)",
     to: "folder ? steps : []",
   }],
 }, {
   name: "files with one rounded number count as one file",
-  job: "lib/builtin/file/file_identity",
+  job: "lib/connectors/file/file_identity",
   filter: "one rounded number",
   edits: [{
-    file: "lib/builtin/file/file_identity.ts",
+    file: "lib/connectors/file/file_identity.ts",
     from: "digest([path])",
     to: "digest([])",
   }],
 }, {
   name: "quick rotations lose the files in the middle",
-  job: "lib/builtin/file/quick_rotations",
+  job: "lib/connectors/file/quick_rotations",
   filter: "behind a link",
   edits: [{
-    file: "lib/builtin/file/quick_rotations.ts",
+    file: "lib/connectors/file/quick_rotations.ts",
     from: 'original ? "copy" : "missed"',
     to: '"copy"',
   }],
@@ -32,7 +32,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a run waits for a late key of a lost server",
   job: "connectors/upkeep/late_key",
   edits: [{
-    file: "lib/builtin/postgres/replace/drafts.ts",
+    file: "lib/connectors/postgres/replace/drafts.ts",
     from: "this.#beating.abort(this.#lost);",
     to: "",
   }],
@@ -40,7 +40,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a late key is never added",
   job: "connectors/upkeep/late_key",
   edits: [{
-    file: "lib/sql/replace/draft_writer.ts",
+    file: "lib/connectors/shared/sql/replace/draft_writer.ts",
     from: "await open.addKeys?.();",
     to: "",
   }],
@@ -48,7 +48,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a late key hides the rows that a function merges",
   job: "connectors/upkeep/late_key",
   edits: [{
-    file: "lib/builtin/postgres/replace/draft_tables.ts",
+    file: "lib/connectors/postgres/replace/draft_tables.ts",
     from: "isDirect ? {} : undefined",
     to: "{}",
   }],
@@ -56,7 +56,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a late key hides the rows that a type merges",
   job: "connectors/upkeep/late_key",
   edits: [{
-    file: "lib/builtin/postgres/replace/late_key.ts",
+    file: "lib/connectors/postgres/replace/late_key.ts",
     from: '?.declared ?? ""',
     to: '?.declared ?? "text"',
   }],
@@ -64,7 +64,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a late key needs a sort that the server limits",
   job: "connectors/upkeep/late_key",
   edits: [{
-    file: "lib/builtin/postgres/sink/created_table.ts",
+    file: "lib/connectors/postgres/sink/created_table.ts",
     from: "maySort && ",
     to: "",
   }],
@@ -73,17 +73,17 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/loads/copy",
   filter: "asks a bucket",
   edits: [{
-    file: "lib/builtin/s3/source.ts",
+    file: "lib/connectors/s3/source.ts",
     from: "until && !hasMatch",
     to: "until && hasMatch === undefined",
   }],
 }, {
   // Undoes a fix of 2c2fb67e.
   name: "csv splits a quoted cell of TSV whose second line has a tab",
-  job: "lib/formats/csv_parser",
+  job: "lib/connectors/shared/formats/csv_parser",
   filter: "second line looks like a row",
   edits: [{
-    file: "lib/formats/csv_parser.ts",
+    file: "lib/connectors/shared/formats/csv_parser.ts",
     from: "startKind(text) === startKind(row.first.toString())",
     to: "true",
   }],
@@ -93,112 +93,112 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/formats/parquet_file",
   filter: "another compression",
   edits: [{
-    file: "lib/formats/parquet/file_joiner.ts",
+    file: "lib/connectors/shared/formats/parquet/file_joiner.ts",
     from: "if (group.hasOtherCodecThan(last)) yield* endGroup();",
     to: "",
   }],
 }, {
   name: "excel reads the years below a merged name as a row",
-  job: "lib/formats/excel/sheet_header",
+  job: "lib/connectors/shared/formats/excel/sheet_header",
   edits: [{
-    file: "lib/formats/excel/sheet_header.ts",
+    file: "lib/connectors/shared/formats/excel/sheet_header.ts",
     from: "? areNames(row.cells)",
     to: "? row.cells.every(({ isText }) => isText)",
   }],
 }, {
   name: "zip leaves out a table that is named license.txt",
-  job: "lib/formats/zip",
+  job: "lib/connectors/shared/formats/zip",
   filter: "license.txt",
   edits: [{
-    file: "lib/formats/zip/members.ts",
+    file: "lib/connectors/shared/formats/zip/members.ts",
     from: "hasRecords(await startOf(member), options)",
     to: "false",
   }],
 }, {
   name: "auto leaves a word among the numbers of JSON",
-  job: "lib/formats/cells/readings",
+  job: "lib/connectors/shared/formats/cells/readings",
   filter: "values of JSON",
   edits: [{
-    file: "lib/formats/cells/value_column.ts",
+    file: "lib/connectors/shared/formats/cells/value_column.ts",
     from: 'if (kind === "bigDecimal") return isNumber(bytes, start, end);',
     to: 'if (kind === "bigDecimal") return true;',
   }],
 }, {
   name: "auto reads an appended 1.234 as a fraction",
-  job: "lib/formats/cells/readings",
+  job: "lib/connectors/shared/formats/cells/readings",
   filter: "one decision",
   edits: [{
-    file: "lib/formats/cells/readings.ts",
+    file: "lib/connectors/shared/formats/cells/readings.ts",
     from: "if (earlier.lacksThousandths) return undefined;",
     to: "",
   }],
 }, {
   name: "csv stores a shifted row",
-  job: "lib/formats/table_warnings",
+  job: "lib/connectors/shared/formats/table_warnings",
   filter: "stray comma",
   edits: [{
-    file: "lib/formats/csv_faults.ts",
+    file: "lib/connectors/shared/formats/csv_faults.ts",
     from: "!isUsual",
     to: "false",
   }],
 }, {
   name: "csv passes on a late total without a warning",
-  job: "lib/formats/table_warnings",
+  job: "lib/connectors/shared/formats/table_warnings",
   edits: [{
-    file: "lib/formats/csv_warnings.ts",
+    file: "lib/connectors/shared/formats/csv_warnings.ts",
     from: "labelStarts.has(startAt(view, at))",
     to: "false",
   }],
 }, {
   name: "auto reads 12.500 beside decimal commas as 12.5",
-  job: "lib/formats/cells/readings",
+  job: "lib/connectors/shared/formats/cells/readings",
   filter: "has one reading",
   edits: [{
-    file: "lib/formats/cells/readings.ts",
+    file: "lib/connectors/shared/formats/cells/readings.ts",
     from: "if (best.length === 1) habits.add(habitOf(best[0]!.rule));",
     to: 'if (best.length === 1) habits.add(".");',
   }],
 }, {
   name: "excel reads the dates of a 1904 workbook four years early",
-  job: "lib/formats/excel/cell_values",
+  job: "lib/connectors/shared/formats/excel/cell_values",
   edits: [{
-    file: "lib/formats/excel/book.ts",
+    file: "lib/connectors/shared/formats/excel/book.ts",
     from: "isTrue(given.date1904)",
     to: "false",
   }],
 }, {
   name: "a download ends after the first member of its gzip",
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "each format and compression",
   edits: [{
-    file: "lib/builtin/file/download.ts",
+    file: "lib/connectors/file/download.ts",
     from: '"accept-encoding", "identity"',
     to: '"accept-encoding", "gzip"',
   }],
 }, {
   name: "a download takes an error in JSON for its data",
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "does not fit its name",
   edits: [{
-    file: "lib/builtin/file/download_check.ts",
+    file: "lib/connectors/file/download_check.ts",
     from: "if (!isWrong) return;",
     to: "if (text) return;",
   }],
 }, {
   name: "a table of a zip also gets the files of its name in subfolders",
-  job: "lib/connector/files/set_reader",
+  job: "lib/connectors/shared/files/set_reader",
   filter: "files of a zip are tables",
   edits: [{
-    file: "lib/formats/file_tables.ts",
+    file: "lib/connectors/shared/formats/file_tables.ts",
     from: "`/${folder}${path}`",
     to: "`${folder}${path}`",
   }],
 }, {
   name: "a download ends after its first page",
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "reads its next pages",
   edits: [{
-    file: "lib/builtin/file/download_pages.ts",
+    file: "lib/connectors/file/download_pages.ts",
     from: "page.next ?? nextAddress",
     to: "nextAddress",
   }],
@@ -206,76 +206,76 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "mixed scalars get quotes in Parquet",
   job: "connectors/formats/parquet_readers",
   edits: [{
-    file: "lib/formats/parquet/row_sample.ts",
+    file: "lib/connectors/shared/formats/parquet/row_sample.ts",
     from: 'type.kind === "mixed" && this.#reading.infers',
     to: "false",
   }],
 }, {
   name: "paging takes an error for an empty page",
-  job: "lib/builtin/file/page_facts",
+  job: "lib/connectors/file/page_facts",
   edits: [{
-    file: "lib/builtin/file/page_facts.ts",
+    file: "lib/connectors/file/page_facts.ts",
     from: "members.every(isUsual)",
     to: "true",
   }],
 }, {
   name: "paging ignores a list of links",
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "beside its rows",
   edits: [{
-    file: "lib/builtin/file/page_facts.ts",
+    file: "lib/connectors/file/page_facts.ts",
     from: 'typeof rel !== "string"',
     to: "true",
   }],
 }, {
   name: "paging loses the rows behind one empty page",
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "empty pages",
   edits: [{
-    file: "lib/builtin/file/download_pages.ts",
+    file: "lib/connectors/file/download_pages.ts",
     from: "this.#emptyPages >= downloadEmptyPagesMax",
     to: "true",
   }],
 }, {
   name: "a download sends its login to the server of a redirect",
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "only to the same server",
   edits: [{
-    file: "lib/builtin/file/download.ts",
+    file: "lib/connectors/file/download.ts",
     from: "url.origin === first.origin",
     to: "true",
   }],
 }, {
   name: "a stage that restarts reads on in the middle of a pipe",
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "a stage that restarts",
   edits: [{
-    file: "lib/builtin/file/stream_source.ts",
+    file: "lib/connectors/file/stream_source.ts",
     from: "earlier === run!.id",
     to: "false",
   }],
 }, {
   name: "file acknowledges rows whose flush has failed",
-  job: "lib/builtin/file/sink",
+  job: "lib/connectors/file/sink",
   filter: "during a flush",
   edits: [{
-    file: "lib/builtin/file/append.ts",
+    file: "lib/connectors/file/append.ts",
     from: "await flushed(file.syncData(), system);",
     to: "await file.syncData().catch(() => {});",
   }],
 }, {
   name: "a CSV file drops a field that comes after its header",
-  job: "lib/connector/files/sink_rows",
+  job: "lib/connectors/shared/files/sink_rows",
   edits: [{
-    file: "lib/connector/files/sink_rows.ts",
+    file: "lib/connectors/shared/files/sink_rows.ts",
     from: "refusesOthers: true",
     to: "refusesOthers: false",
   }],
 }, {
   name: "CSV passes a number through a double",
-  job: "lib/formats/csv_writer",
+  job: "lib/connectors/shared/formats/csv_writer",
   edits: [{
-    file: "lib/formats/csv_writer.ts",
+    file: "lib/connectors/shared/formats/csv_writer.ts",
     from: "starts[i]!, ends[i]!, rawJSON)",
     to: "starts[i]!, ends[i]!, Number)",
   }],
@@ -284,7 +284,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/replace/drafts",
   filter: "removes only the parts",
   edits: [{
-    file: "lib/builtin/file/drafts/destination.ts",
+    file: "lib/connectors/file/drafts/destination.ts",
     from: "if (!file.isPart) {",
     to: "if (false) {",
   }],
@@ -292,70 +292,70 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "s3 takes an error with status 200 for a finished upload",
   job: "connectors/s3/mock_uploads",
   edits: [{
-    file: "lib/builtin/s3/upload.ts",
+    file: "lib/connectors/s3/upload.ts",
     from: 'xml.includes("<CompleteMultipartUploadResult")',
     to: "true",
   }],
 }, {
   // Undoes a fix of ddc04124.
   name: "kafka reads only the first frame of a zstd batch",
-  job: "lib/builtin/kafka/wire/compression",
+  job: "lib/connectors/kafka/wire/compression",
   filter: "all frames",
   edits: [{
-    file: "lib/builtin/kafka/wire/compression.ts",
+    file: "lib/connectors/kafka/wire/compression.ts",
     from: "unpack: unzstdFrames",
     to: "unpack: zstdDecompressSync",
   }],
 }, {
   name: "kafka delivers the messages of aborted transactions",
-  job: "lib/builtin/kafka/fetched_records",
+  job: "lib/connectors/kafka/fetched_records",
   filter: "aborted",
   edits: [{
-    file: "lib/builtin/kafka/fetched_records.ts",
+    file: "lib/connectors/kafka/fetched_records.ts",
     from: "return !this.#aborting.has(producer);",
     to: "return true;",
   }],
 }, {
   name: "kafka acknowledges a message that only the leader has",
-  job: "lib/builtin/kafka/produce_request",
+  job: "lib/connectors/kafka/produce_request",
   edits: [{
-    file: "lib/builtin/kafka/produce_request.ts",
+    file: "lib/connectors/kafka/produce_request.ts",
     from: ".int16(allReplicas)",
     to: ".int16(1)",
   }],
 }, {
   name: "kafka delivers a batch with a wrong checksum",
-  job: "lib/builtin/kafka/batch_check",
+  job: "lib/connectors/kafka/batch_check",
   filter: "behind a gap",
   edits: [{
-    file: "lib/builtin/kafka/batch_check.ts",
+    file: "lib/connectors/kafka/batch_check.ts",
     from: "heads.map((at) => hasChecksum(view, at))",
     to: "heads.map(() => true)",
   }],
 }, {
   name: "kafka takes a changed message for one that a broker has stored",
-  job: "lib/builtin/kafka/sink",
+  job: "lib/connectors/kafka/sink",
   filter: "no other message",
   edits: [{
-    file: "lib/builtin/kafka/in_doubt_writes.ts",
+    file: "lib/connectors/kafka/in_doubt_writes.ts",
     from: "crc32cIn(out.view, starts[i]!, ends[i]!)",
     to: "0",
   }],
 }, {
   name: "kafka leaves a repeated older message as the last of its key",
-  job: "lib/builtin/kafka/sink",
+  job: "lib/connectors/kafka/sink",
   filter: "newest message",
   edits: [{
-    file: "lib/builtin/kafka/in_doubt_writes.ts",
+    file: "lib/connectors/kafka/in_doubt_writes.ts",
     from: "if (isPreceded) this",
     to: "if (false) this",
   }],
 }, {
   name: "kafka mirror drops the later records of one position",
-  job: "lib/builtin/kafka/mirror/sink",
+  job: "lib/connectors/kafka/mirror/sink",
   filter: "a function has made",
   edits: [{
-    file: "lib/builtin/kafka/mirror/table_write.ts",
+    file: "lib/connectors/kafka/mirror/table_write.ts",
     from: "return position > this.#position ||",
     to: "return position >= this.#position ||",
   }],
@@ -364,7 +364,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/nats/nats",
   filter: "spaces at an end",
   edits: [{
-    file: "lib/builtin/nats/sink.ts",
+    file: "lib/connectors/nats/sink.ts",
     from: "value !== value.trim()",
     to: "false",
   }],
@@ -373,7 +373,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/nats/nats",
   filter: "sends no commands",
   edits: [{
-    file: "lib/builtin/nats/sink.ts",
+    file: "lib/connectors/nats/sink.ts",
     from: "/^nats-/i.test(name)",
     to: "false",
   }],
@@ -382,7 +382,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/redis/redis",
   filter: "too few replicas",
   edits: [{
-    file: "lib/builtin/redis/sink.ts",
+    file: "lib/connectors/redis/sink.ts",
     from: "if (replicas > 0) await replicated(redis, replicas);",
     to: "",
   }],
@@ -391,7 +391,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/redis/source",
   filter: "a higher id hides",
   edits: [{
-    file: "lib/builtin/redis/stream_counts.ts",
+    file: "lib/connectors/redis/stream_counts.ts",
     from: "!isShorter && added >= passed",
     to: "!isShorter",
   }],
@@ -399,7 +399,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "sql widens a column to text at the border of a batch",
   job: "connectors/postgres/created_tables",
   edits: [{
-    file: "lib/sql/widenings.ts",
+    file: "lib/connectors/shared/sql/widenings.ts",
     from: "first > from ? [first] : []",
     to: "first < 0 ? [first] : []",
   }],
@@ -407,15 +407,15 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "once succeeds while a table of a mirror waits",
   job: "connectors/commands/once",
   edits: [{
-    file: "lib/command/once/once_job.ts",
+    file: "lib/cli/commands/once/once_job.ts",
     from: "run.requireWhole();",
     to: "",
   }],
 }, {
   name: "sql acknowledges the half of a batch that it had no time for",
-  job: "lib/sql/halves",
+  job: "lib/connectors/shared/sql/halves",
   edits: [{
-    file: "lib/sql/halves.ts",
+    file: "lib/connectors/shared/sql/halves.ts",
     from: "throw new OutOfTime();",
     to: "return [first];",
   }],
@@ -423,7 +423,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres acknowledges rows before their commit is on disk",
   job: "connectors/postgres/server_settings",
   edits: [{
-    file: "lib/builtin/postgres/sink/transaction.ts",
+    file: "lib/connectors/postgres/sink/transaction.ts",
     from: "set_config('synchronous_commit', 'on', true)",
     to: "'off'",
   }],
@@ -431,7 +431,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres commits a COPY that the sink has given up",
   job: "connectors/postgres/distance",
   edits: [{
-    file: "lib/builtin/postgres/sink/copied_rows.ts",
+    file: "lib/connectors/postgres/sink/copied_rows.ts",
     from: "this.#pieces(opening));",
     to: 'this.#pieces(opening), async () => void await sql.unsafe("commit"));',
   }],
@@ -439,16 +439,16 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "mysql clamps a number that does not fit its column",
   job: "connectors/mysql/tables",
   edits: [{
-    file: "lib/builtin/mysql/pool.ts",
+    file: "lib/connectors/mysql/pool.ts",
     from: "STRICT_ALL_TABLES,",
     to: "",
   }],
 }, {
   // Undoes a fix of ca70302a.
   name: "query stores a large cursor for each batch of a whole result",
-  job: "lib/sql/query/reader",
+  job: "lib/connectors/shared/sql/query/reader",
   edits: [{
-    file: "lib/sql/query/reader.ts",
+    file: "lib/connectors/shared/sql/query/reader.ts",
     from: "pass ? queryResultSpansMax : querySpansMax",
     to: "querySpansMax",
   }],
@@ -456,7 +456,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "clickhouse acknowledges an asynchronous insert before it is stored",
   job: "connectors/clickhouse/mock_server",
   edits: [{
-    file: "lib/builtin/clickhouse/server.ts",
+    file: "lib/connectors/clickhouse/server.ts",
     from: 'wait_for_async_insert: "1"',
     to: 'wait_for_async_insert: "0"',
   }],
@@ -465,7 +465,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/elasticsearch/mock_server",
   filter: "their later versions",
   edits: [{
-    file: "lib/builtin/elasticsearch/bulk_answer.ts",
+    file: "lib/connectors/elasticsearch/bulk_answer.ts",
     from: 'if (action !== "create") retriedIds.add(idOf(i));',
     to: "",
   }],
@@ -473,23 +473,23 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "elasticsearch lets a late write of the same version pass",
   job: "connectors/elasticsearch/elasticsearch",
   edits: [{
-    file: "lib/builtin/elasticsearch/sink.ts",
+    file: "lib/connectors/elasticsearch/sink.ts",
     from: '"version_type":"external"',
     to: '"version_type":"external_gte"',
   }],
 }, {
   name: "one key merges the rows of a snapshot's table",
-  job: "lib/sql/table_driver",
+  job: "lib/connectors/shared/sql/table_driver",
   edits: [{
-    file: "lib/sql/options.ts",
+    file: "lib/connectors/shared/sql/options.ts",
     from: "given && hasPlaceholder(options.table)",
     to: "given && !hasPlaceholder(options.table)",
   }],
 }, {
   name: "a string of a snapshot's JSON column loses its quotes",
-  job: "lib/sql/table_driver",
+  job: "lib/connectors/shared/sql/table_driver",
   edits: [{
-    file: "lib/sql/json_texts.ts",
+    file: "lib/connectors/shared/sql/json_texts.ts",
     from: "cells.setJson(column, i, cast(json));",
     to: "",
   }],
@@ -497,7 +497,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a snapshot leaves out the rows of a table's children",
   job: "connectors/query/snapshot",
   edits: [{
-    file: "lib/builtin/postgres/query/tables.ts",
+    file: "lib/connectors/postgres/query/tables.ts",
     from: "format('%I.%I', nspname, relname)",
     to:
       "format(case relkind when 'r' then 'only ' else '' end || '%I.%I', nspname, relname)",
@@ -506,7 +506,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "an append is repeated after a failure in the middle of a batch",
   job: "connectors/query/snapshot",
   edits: [{
-    file: "lib/sql/table_driver.ts",
+    file: "lib/connectors/shared/sql/table_driver.ts",
     from: "{ ...call, cutShort: failed }",
     to: "call",
   }],
@@ -514,7 +514,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a snapshot repeats the rows of a range that it reads again",
   job: "connectors/query/snapshot",
   edits: [{
-    file: "lib/builtin/postgres/query/part_reader.ts",
+    file: "lib/connectors/postgres/query/part_reader.ts",
     from: "rows > 0 ?",
     to: "rows < 0 ?",
   }],
@@ -523,7 +523,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/nights",
   filter: "postgres",
   edits: [{
-    file: "lib/sql/upkeep/steps.ts",
+    file: "lib/connectors/shared/sql/upkeep/steps.ts",
     from: ': wanted.mode === "replace" && types.swapsTypes',
     to: ": types.swapsTypes",
   }],
@@ -532,7 +532,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/nights",
   filter: "sqlite",
   edits: [{
-    file: "lib/sql/upkeep/steps.ts",
+    file: "lib/connectors/shared/sql/upkeep/steps.ts",
     from: "if (!isOwn) {",
     to: "if (!isOwn && !hasInventory) {",
   }],
@@ -540,7 +540,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a replace rounds the values of a column that has grown at the source",
   job: "connectors/query/snapshot",
   edits: [{
-    file: "lib/sql/definitions/copied_table.ts",
+    file: "lib/connectors/shared/sql/definitions/copied_table.ts",
     from: "if (!copied || marked.length === 0) return [];",
     to: "if (!copied || marked.length >= 0) return [];",
   }],
@@ -548,31 +548,31 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a copied default rounds the current time into the future",
   job: "connectors/loads/ways",
   edits: [{
-    file: "lib/builtin/mysql/defined_table.ts",
+    file: "lib/connectors/mysql/defined_table.ts",
     from: "isDate(column) ? column.size : undefined",
     to: "undefined",
   }],
 }, {
   name: "a planned index of a short text serves no search",
-  job: "lib/sql/definitions/plan",
+  job: "lib/connectors/shared/sql/definitions/plan",
   edits: [{
-    file: "lib/sql/definitions/plan.ts",
+    file: "lib/connectors/shared/sql/definitions/plan.ts",
     from: "length > wholeIndexCharsMax",
     to: "length > 0",
   }],
 }, {
   name: "a planned index refuses a row with several long texts",
-  job: "lib/sql/definitions/plan",
+  job: "lib/connectors/shared/sql/definitions/plan",
   edits: [{
-    file: "lib/sql/definitions/plan.ts",
+    file: "lib/connectors/shared/sql/definitions/plan.ts",
     from: "grown > indexEntryCharsMax",
     to: "false",
   }],
 }, {
   name: "a planned table loses its comments in silence",
-  job: "lib/sql/definitions/plan",
+  job: "lib/connectors/shared/sql/definitions/plan",
   edits: [{
-    file: "lib/builtin/mysql/defined_table.ts",
+    file: "lib/connectors/mysql/defined_table.ts",
     from: '...of("comment", commented),',
     to: "",
   }],
@@ -580,7 +580,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a SQLite mirror compares the padding of a char",
   job: "connectors/mirror/sqlite_mirror",
   edits: [{
-    file: "lib/builtin/sqlite/mirror/layout.ts",
+    file: "lib/connectors/sqlite/mirror/layout.ts",
     from: "? type + padding",
     to: "? type",
   }],
@@ -588,31 +588,31 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a declared type of SQLite rounds the values that break it",
   job: "connectors/query/snapshot",
   edits: [{
-    file: "lib/builtin/sqlite/query/declared_types.ts",
+    file: "lib/connectors/sqlite/query/declared_types.ts",
     from: "or round(v, ${scale}) = v",
     to: "or true",
   }],
 }, {
   name: "a text among the numbers of SQLite becomes a number in a block",
-  job: "lib/sql/query/record_lines",
+  job: "lib/connectors/shared/sql/query/record_lines",
   edits: [{
-    file: "lib/sql/query/record_lines.ts",
+    file: "lib/connectors/shared/sql/query/record_lines.ts",
     from: "form !== (forms[n] ??= form)",
     to: "!(forms[n] ??= form)",
   }],
 }, {
   name: "a block of SQLite lacks the rows from a doubtful one on",
-  job: "lib/sql/query/record_lines",
+  job: "lib/connectors/shared/sql/query/record_lines",
   edits: [{
-    file: "lib/sql/query/record_lines.ts",
+    file: "lib/connectors/shared/sql/query/record_lines.ts",
     from: "block.count === count",
     to: "block.count > 0",
   }],
 }, {
   name: "an array of a block loses the backslash of a line feed",
-  job: "lib/builtin/postgres/sink/array_cells",
+  job: "lib/connectors/postgres/sink/array_cells",
   edits: [{
-    file: "lib/builtin/postgres/sink/array_cells.ts",
+    file: "lib/connectors/postgres/sink/array_cells.ts",
     from: "!plain[n]?.test(chars.slice(start, end))",
     to: "!plain[n]",
   }],
@@ -621,7 +621,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/query/sqlite",
   filter: "borders",
   edits: [{
-    file: "lib/sql/query/snapshot_reader.ts",
+    file: "lib/connectors/shared/sql/query/snapshot_reader.ts",
     from: "sinks?.writeText ?? false",
     to: "true",
   }],
@@ -630,15 +630,15 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/query/sqlite",
   filter: "borders",
   edits: [{
-    file: "lib/builtin/sqlite/query/pages.ts",
+    file: "lib/connectors/sqlite/query/pages.ts",
     from: "from < queryEventRows",
     to: "false",
   }],
 }, {
   name: "two tables of a snapshot share a target",
-  job: "lib/sql/table_driver",
+  job: "lib/connectors/shared/sql/table_driver",
   edits: [{
-    file: "lib/connector/names/snapshot_writer.ts",
+    file: "lib/connectors/shared/placeholders/snapshot_writer.ts",
     from: "if (owner === table) return name;",
     to: "if (owner) return name;",
   }],
@@ -646,7 +646,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "mysql swaps rows that refer to missing rows",
   job: "connectors/mysql/tables",
   edits: [{
-    file: "lib/builtin/mysql/sink/drafts.ts",
+    file: "lib/connectors/mysql/sink/drafts.ts",
     from: "if (unchecked) await checkForeignKeys(connection, unchecked);",
     to: "",
   }],
@@ -654,7 +654,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a hidden foreign key of mysql stays with the old table",
   job: "connectors/mysql/tables",
   edits: [{
-    file: "lib/builtin/mysql/sink/renames.ts",
+    file: "lib/connectors/mysql/sink/renames.ts",
     from: "if (!isReferred) return;",
     to: "return;",
   }],
@@ -662,7 +662,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres makes NULL of a null in a json column",
   job: "connectors/postgres/sink",
   edits: [{
-    file: "lib/builtin/postgres/sink/table.ts",
+    file: "lib/connectors/postgres/sink/table.ts",
     from: "/^jsonb?$/",
     to: "/^jsonb$/",
   }],
@@ -670,7 +670,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres finds no zero byte before an empty last record",
   job: "connectors/postgres/sink",
   edits: [{
-    file: "lib/sql/zero_bytes.ts",
+    file: "lib/connectors/shared/sql/zero_bytes.ts",
     from: "ends.findLast((end) => end > 0)",
     to: "ends.at(-1)",
   }],
@@ -678,7 +678,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres frees the cells of a batch that it then writes in halves",
   job: "connectors/postgres/sink",
   edits: [{
-    file: "lib/builtin/postgres/sink/writer.ts",
+    file: "lib/connectors/postgres/sink/writer.ts",
     from: "      await inHalves(",
     to: "      rows.cells.made.free();\n      await inHalves(",
   }],
@@ -686,7 +686,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a late write makes the folder of drafts again",
   job: "connectors/replace/drafts",
   edits: [{
-    file: "lib/builtin/file/drafts/draft_writer.ts",
+    file: "lib/connectors/file/drafts/draft_writer.ts",
     from: "opened.defer(async () => void await writing);",
     to: "",
   }],
@@ -694,7 +694,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "clickhouse drops a repair by the token of an earlier insert",
   job: "connectors/clickhouse/clickhouse",
   edits: [{
-    file: "lib/builtin/clickhouse/sink.ts",
+    file: "lib/connectors/clickhouse/sink.ts",
     from: "replaces ? [this.#round] : []",
     to: "[]",
   }],
@@ -722,7 +722,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "integration/linked_files",
   filter: "cannot be opened",
   edits: [{
-    file: "lib/metadata/store/fatal_damage.ts",
+    file: "lib/core/cluster/store/fatal_damage.ts",
     from: "throw error;",
     to: "return false;",
   }],

@@ -3,17 +3,17 @@ import type { Mutant } from "./mutant.ts";
 
 export const cornerMutants: readonly Mutant[] = [{
   name: "corner: a log of one entry skips the check of its last block",
-  job: "lib/metadata/store/recovery_log",
+  job: "lib/core/cluster/store/recovery_log",
   edits: [{
-    file: "lib/metadata/store/recovery_log.ts",
+    file: "lib/core/cluster/store/recovery_log.ts",
     from: "end >= firstIndex",
     to: "end > firstIndex",
   }],
 }, {
   name: "corner: an empty log is refused",
-  job: "lib/metadata/store/recovery_log",
+  job: "lib/core/cluster/store/recovery_log",
   edits: [{
-    file: "lib/metadata/store/recovery_log.ts",
+    file: "lib/core/cluster/store/recovery_log.ts",
     from: "lastIndex < firstIndex - 1",
     to: "lastIndex < firstIndex",
   }],
@@ -22,7 +22,7 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "integration/stream_headers",
   filter: "is silent",
   edits: [{
-    file: "lib/net/rpc/stream_headers.ts",
+    file: "lib/core/net/rpc/stream_headers.ts",
     from: "this.#nextTurn = setImmediate(() => this.#send());",
     to: "",
   }],
@@ -31,7 +31,7 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "integration/stream_headers",
   filter: "refuses without",
   edits: [{
-    file: "lib/net/rpc/stream_headers.ts",
+    file: "lib/core/net/rpc/stream_headers.ts",
     from: "this.#nextTurn = setImmediate(() => this.#send());",
     to: "this.#send();",
   }],
@@ -49,7 +49,7 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "lib/sidecar/passed_calls",
   filter: "with CANCEL",
   edits: [{
-    file: "lib/records/flow/stages/error_policy.ts",
+    file: "lib/core/flow/stages/error_policy.ts",
     from: 'if (isDroppedByServer(error)) return "other";',
     to: "",
   }],
@@ -64,35 +64,35 @@ export const cornerMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "corner: a released body keeps its room",
-  job: "lib/connector/http/request_bodies",
+  job: "lib/connectors/shared/http/request_bodies",
   filter: "both limits",
   edits: [{
-    file: "lib/connector/http/request_bodies.ts",
+    file: "lib/connectors/shared/http/request_bodies.ts",
     from: "this.backlog.add(-body.length);",
     to: "",
   }],
 }, {
   name: "corner: a body above both limits gets 429",
-  job: "lib/connector/http/request_bodies",
+  job: "lib/connectors/shared/http/request_bodies",
   filter: "both limits",
   edits: [{
-    file: "lib/connector/http/request_bodies.ts",
+    file: "lib/connectors/shared/http/request_bodies.ts",
     from: "!isSmall && length",
     to: "!isSmall || length",
   }],
 }, {
   name: "corner: the default gen_random_uuid() is not copied",
-  job: "lib/builtin/postgres/default_sql",
+  job: "lib/connectors/postgres/default_sql",
   edits: [{
-    file: "lib/builtin/postgres/default_sql.ts",
+    file: "lib/connectors/postgres/default_sql.ts",
     from: 'sql === "gen_random_uuid()"',
     to: "false",
   }],
 }, {
   name: "corner: a default of midnight becomes the current time",
-  job: "lib/builtin/postgres/default_sql",
+  job: "lib/connectors/postgres/default_sql",
   edits: [{
-    file: "lib/builtin/postgres/default_sql.ts",
+    file: "lib/connectors/postgres/default_sql.ts",
     from: '"CURRENT_DATE" && isDate',
     to: '"CURRENT_DATE"',
   }],
@@ -110,71 +110,71 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "contract/connectors/mysql",
   args: ["lookup spellings"],
   edits: [{
-    file: "lib/builtin/mysql/lookup.ts",
+    file: "lib/connectors/mysql/lookup.ts",
     from: "inUtc(text)",
     to: "text",
   }],
 }, {
   name: "drawn graphs: an edit repeats the healthy branches",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/stages/batch_outcomes.ts",
+    file: "lib/core/flow/stages/batch_outcomes.ts",
     from: "run.context.tracker.confirm(giver, batch, done);",
     to: "",
   }],
 }, {
   name: "drawn graphs: a replay waits behind full dead letters",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/stages/dead_letter_queue.ts",
+    file: "lib/core/flow/stages/dead_letter_queue.ts",
     from: "this.#failures > 0 && this.#stage.run.replays > 0",
     to: "false",
   }],
 }, {
   name: "drawn graphs: two paths give one key to a shared sink",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/calls/sink_call.ts",
+    file: "lib/core/flow/calls/sink_call.ts",
     from: "extendsKeys || sharesKey(parent)",
     to: "sharesKey(parent)",
   }],
 }, {
   name: "drawn graphs: only two readers of a source get its records",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/pipelines/pipelines.ts",
+    file: "lib/core/flow/pipelines/pipelines.ts",
     from: "[...new Set(ids)].flatMap((id) => {",
     to: "[...new Set(ids)].slice(0, 2).flatMap((id) => {",
   }],
 }, {
   name: "drawn graphs: a deleted reader acks its records",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/pipelines/pipeline_run.ts",
+    file: "lib/core/flow/pipelines/pipeline_run.ts",
     from: "(slot) => this.abandon(slot)",
     to: "(slot) => this.settle(Uint32Array.of(slot))",
   }],
 }, {
   name: "drawn graphs: on_error: block makes dead letters",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/stages/error_policy.ts",
+    file: "lib/core/flow/stages/error_policy.ts",
     from: 'onError === "block"',
     to: "false",
   }],
 }, {
   name: "drawn graphs: a new version overtakes the old one",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/pipelines/pipeline_versions.ts",
+    file: "lib/core/flow/pipelines/pipeline_versions.ts",
     from: "this.#runs.push(this.#active);",
     to: "this.#runs.push(this.#active); this.#active.open();",
   }],
 }, {
   name: "drawn graphs: a batch enters in the middle of a command",
-  job: "lib/records/flow/drawn_graphs",
+  job: "lib/core/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/admission/waiting_batches.ts",
+    file: "lib/core/flow/admission/waiting_batches.ts",
     from: "this.#host.holds.holdsAny(ids.sourceIds, count)",
     to: "false",
   }],

@@ -20,9 +20,9 @@ export const counterMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "restored mirror from mysql counts its steps again",
-  job: "lib/builtin/mysql/backfill/positions",
+  job: "lib/connectors/mysql/backfill/positions",
   edits: [{
-    file: "lib/builtin/mysql/backfill/positions.ts",
+    file: "lib/connectors/mysql/backfill/positions.ts",
     from: "Math.max(count + 1, nowMs)",
     to: "count + 1",
   }],
@@ -30,7 +30,7 @@ export const counterMutants: readonly Mutant[] = [{
   name: "copies of an idle source share a version in elasticsearch",
   job: "connectors/mirror/opensearch_mirror",
   edits: [{
-    file: "lib/mirror/versions/store_copy.ts",
+    file: "lib/connectors/shared/mirror/versions/store_copy.ts",
     from: "raise: raise + 1",
     to: "raise",
   }],
@@ -39,23 +39,23 @@ export const counterMutants: readonly Mutant[] = [{
   job: "contract/connectors/postgres",
   args: ["router after gaps"],
   edits: [{
-    file: "lib/mirror/target_lead.ts",
+    file: "lib/connectors/shared/mirror/target_lead.ts",
     from: "if (!Number.isSafeInteger(2 * commitIn(position))) return;",
     to: "if (stage) return;",
   }],
 }, {
   name: "restored mirror begins a copy below its target",
-  job: "lib/mirror/target_lead",
+  job: "lib/connectors/shared/mirror/target_lead",
   edits: [{
-    file: "lib/mirror/target_lead.ts",
+    file: "lib/connectors/shared/mirror/target_lead.ts",
     from: "if (above > position)",
     to: "if (false)",
   }],
 }, {
   name: "restored mirror overlooks a target that is a gap ahead",
-  job: "lib/mirror/target_lead",
+  job: "lib/connectors/shared/mirror/target_lead",
   edits: [{
-    file: "lib/mirror/target_lead.ts",
+    file: "lib/connectors/shared/mirror/target_lead.ts",
     from: "mirrorGapCommits / 2",
     to: "Infinity",
   }],
@@ -64,7 +64,7 @@ export const counterMutants: readonly Mutant[] = [{
   job: "contract/connectors/sqlite",
   args: ["router after migrations, from mysql", "mariadb"],
   edits: [{
-    file: "lib/mirror/migrations/migrator.ts",
+    file: "lib/connectors/shared/mirror/migrations/migrator.ts",
     from: "await this.#isAhead(changes)",
     to: "false",
   }],
@@ -72,7 +72,7 @@ export const counterMutants: readonly Mutant[] = [{
   name: "restored source uses its sequence numbers again",
   job: "connectors/hosting/restore",
   edits: [{
-    file: "lib/connector/cursor/cursor_read.ts",
+    file: "lib/sdk/cursors/cursor_read.ts",
     from: "numberAfter(latest.reserved, systemClock.nowMs())",
     to: "latest.reserved",
   }],
@@ -80,31 +80,31 @@ export const counterMutants: readonly Mutant[] = [{
   name: "restored function counts its polls again",
   job: "connectors/hosting/restore",
   edits: [{
-    file: "lib/builtin/function/source.ts",
+    file: "lib/connectors/function/source.ts",
     from: "Math.max(step + 1, least)",
     to: "step + 1",
   }],
 }, {
   name: "schedule counts a run whose records were not settled",
-  job: "lib/connector/schedule/run_timer",
+  job: "lib/connectors/shared/schedule/run_timer",
   edits: [{
-    file: "lib/connector/schedule/run_timer.ts",
+    file: "lib/connectors/shared/schedule/run_timer.ts",
     from: "last.cursor !== this.#cursor",
     to: "false",
   }],
 }, {
   name: "schedule forgets its last run at a restart",
-  job: "lib/connector/schedule/run_timer",
+  job: "lib/connectors/shared/schedule/run_timer",
   edits: [{
-    file: "lib/connector/schedule/run_timer.ts",
+    file: "lib/connectors/shared/schedule/run_timer.ts",
     from: "lastRunIn(text)",
     to: "lastRunIn(undefined)",
   }],
 }, {
   name: "schedule stores each frequent run",
-  job: "lib/connector/schedule/run_timer",
+  job: "lib/connectors/shared/schedule/run_timer",
   edits: [{
-    file: "lib/connector/schedule/last_run.ts",
+    file: "lib/connectors/shared/schedule/last_run.ts",
     from: ">= saveMs",
     to: ">= 0",
   }],

@@ -6,7 +6,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   job: "connectors/cutover/proof",
   filter: "a proof",
   edits: [{
-    file: "lib/cutover/postgres/write_guard.ts",
+    file: "lib/connectors/postgres/cutover/write_guard.ts",
     from: " union select relid from pg_partition_tree(t.oid)",
     to: "",
   }],
@@ -14,7 +14,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   name: "cutover hides a column that the mirror has added",
   job: "connectors/cutover/lacks",
   edits: [{
-    file: "lib/builtin/postgres/mirror/table_state.ts",
+    file: "lib/connectors/postgres/mirror/table_state.ts",
     from: "if (!state.isAdopted) return state;",
     to: "if (name) return state;",
   }],
@@ -22,7 +22,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   name: "cutover leaves an extension behind that a function calls",
   job: "connectors/cutover/lacks",
   edits: [{
-    file: "lib/cutover/postgres/selection.ts",
+    file: "lib/connectors/postgres/cutover/selection.ts",
     from: "this.#requireExtensions(objects.filter(({ key }) => moves(key)));",
     to: "",
   }],
@@ -31,7 +31,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   job: "connectors/cutover/settings",
   filter: "settings",
   edits: [{
-    file: "lib/builtin/postgres/mirror/application_settings.ts",
+    file: "lib/connectors/postgres/mirror/application_settings.ts",
     from: 'if (use === "views") return all;',
     to: 'if (use === "views") return { ...all, TimeZone: "UTC" };',
   }],
@@ -40,7 +40,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   job: "connectors/cutover/settings",
   filter: "settings",
   edits: [{
-    file: "lib/builtin/postgres/mirror/application_settings.ts",
+    file: "lib/connectors/postgres/mirror/application_settings.ts",
     from: '...use === "casts" && styles,',
     to: '...use === "casts" && { ...styles, TimeZone: "UTC" },',
   }],

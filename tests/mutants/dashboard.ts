@@ -15,7 +15,7 @@ export const dashboardMutants: readonly Mutant[] = [
   mutant(
     "a viewer gets the words of a service",
     "integration/service_words",
-    "lib/net/access/roles.ts",
+    "lib/core/net/access/roles.ts",
     'role !== "viewer" && ',
     "",
   ),
@@ -43,14 +43,14 @@ export const dashboardMutants: readonly Mutant[] = [
   mutant(
     "a missing tokens file opens no problem",
     "integration/service_words",
-    "lib/cli/credential_files.ts",
+    "lib/cli/process/credential_files.ts",
     "!read && group.ifUnread",
     "read && group.ifUnread",
   ),
   mutant(
     "a typo keeps the old tokens",
     "integration/service_words",
-    "lib/net/access/access.ts",
+    "lib/core/net/access/access.ts",
     "this.#callers = callers;",
     "if (!fault) this.#callers = callers;",
   ),
@@ -71,7 +71,7 @@ export const dashboardMutants: readonly Mutant[] = [
   mutant(
     "errors in JSON form one group",
     "integration/dashboard_actions",
-    "lib/records/dead_letters/letter_reason.ts",
+    "lib/core/dead_letters/letter_reason.ts",
     "? without(numbers, own)",
     "? line",
   ),

@@ -1,10 +1,10 @@
 /** Bugs that let a key pass at two routers, or that lose its only record. */
 import type { Mutant } from "./mutant.ts";
 
-const claims = "lib/records/flow/stages/key_claims.ts";
+const claims = "lib/core/flow/stages/key_claims.ts";
 
 function inFlows(name: string, file: string, from: string, to: string): Mutant {
-  const job = "lib/records/flow/dedupe_claims";
+  const job = "lib/core/flow/dedupe_claims";
   return { name, job, edits: [{ file, from, to }] };
 }
 
@@ -13,14 +13,14 @@ export const dedupeMutants: readonly Mutant[] = [
     name: "dedupe in a cluster asks no other router",
     job: "connectors/pipelines/dedupe_cluster",
     edits: [{
-      file: "lib/router/start_records.ts",
+      file: "lib/router/start/start_records.ts",
       from: "otherKeys: placement?.otherKeys,",
       to: "",
     }],
   },
   inFlows(
     "dedupe claims of two routers both pass",
-    "lib/records/dedupe/key_questions.ts",
+    "lib/core/dedupe/key_questions.ts",
     'return claim.standing !== "idle";',
     'return claim.standing === "passed";',
   ),
@@ -32,19 +32,19 @@ export const dedupeMutants: readonly Mutant[] = [
   ),
   inFlows(
     "dedupe claims remember the key of another router from now on",
-    "lib/records/flow/stages/dedupe_run.ts",
+    "lib/core/flow/stages/dedupe_run.ts",
     "nowMs - ageMs",
     "nowMs",
   ),
   inFlows(
     "dedupe claims are given up by a record that starts again",
-    "lib/records/flow/stages/dedupe_run.ts",
+    "lib/core/flow/stages/dedupe_run.ts",
     "if (heir.#inFlight.get(first.digest)) continue;",
     "if (passesAgain(first.slot)) continue;",
   ),
   inFlows(
     "dedupe claims of split records wait for each other",
-    "lib/records/flow/front/flow.ts",
+    "lib/core/flow/front/flow.ts",
     "endCrossedWaits(usedRuns, this.#context.tracker);",
     "",
   ),

@@ -1,7 +1,7 @@
 /** Removed guards against older disks and clones. */
 import type { Mutant } from "./mutant.ts";
 
-const consensus = "metadata/consensus", recovery = "router/recovery";
+const consensus = "core/cluster/consensus", recovery = "router/recovery";
 const guard = `${consensus}/history_guard`;
 
 type Bug = readonly [name: string, file: string, from: string, to: string];

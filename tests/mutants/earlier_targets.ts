@@ -8,7 +8,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job,
   filter: "a SQLite file",
   edits: [{
-    file: "lib/command/copy/copy_pipeline.ts",
+    file: "lib/cli/commands/copy/copy_pipeline.ts",
     from: "  if (keepsLooseValues(from, to, given)) return true;\n",
     to: "",
   }],
@@ -17,7 +17,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/runs",
   filter: "sqlite",
   edits: [{
-    file: "lib/sql/table.ts",
+    file: "lib/connectors/shared/sql/table.ts",
     from: " = options.copied?.skippingKey",
     to: "",
   }],
@@ -26,7 +26,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/runs",
   filter: "sqlite",
   edits: [{
-    file: "lib/sql/upkeep/upkeep.ts",
+    file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
     from: ".skippingKey = undefined",
     to: ".skippingKey",
   }],
@@ -35,7 +35,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/others",
   filter: "values have typed",
   edits: [{
-    file: "lib/sql/upkeep/upkeep.ts",
+    file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
     from: "if (isMadeFromValues(wanted, found, editor)) continue;",
     to: "",
   }],
@@ -44,7 +44,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/others",
   filter: "refers to",
   edits: [{
-    file: "lib/builtin/sqlite/editor.ts",
+    file: "lib/connectors/sqlite/editor.ts",
     from: "isKey && isReferred",
     to: "false && isReferred",
   }],
@@ -53,7 +53,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/others",
   filter: "a reader",
   edits: [{
-    file: "lib/sql/upkeep/upkeep.ts",
+    file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
     from: "(builder, add).catch(asRefusal)",
     to: "(builder, add)",
   }],
@@ -62,7 +62,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/others",
   filter: "outlasts",
   edits: [{
-    file: "lib/sql/upkeep/upkeep.ts",
+    file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
     from: "if (task.isRequired)",
     to: "if (false)",
   }],
@@ -71,7 +71,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/others",
   filter: "outlasts",
   edits: [{
-    file: "lib/builtin/postgres/sink/views.ts",
+    file: "lib/connectors/postgres/sink/views.ts",
     from: "deptype = 'a'",
     to: "false",
   }],
@@ -80,7 +80,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/runs",
   filter: "postgres",
   edits: [{
-    file: "lib/builtin/postgres/replace/drafts.ts",
+    file: "lib/connectors/postgres/replace/drafts.ts",
     from: "await drafts.open(prepare)",
     to: "await prepare?.(); await drafts.open()",
   }],
@@ -89,7 +89,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job: "connectors/upkeep/runs",
   filter: "sqlite",
   edits: [{
-    file: "lib/sql/upkeep/steps.ts",
+    file: "lib/connectors/shared/sql/upkeep/steps.ts",
     from: "return primary || ",
     to: "return ",
   }],
@@ -98,7 +98,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job,
   filter: "a query between",
   edits: [{
-    file: "lib/command/copy/copy_pipeline.ts",
+    file: "lib/cli/commands/copy/copy_pipeline.ts",
     from: "mixed_columns: true",
     to: "mixed_columns: false",
   }],
@@ -107,7 +107,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job,
   filter: "keeps blobs",
   edits: [{
-    file: "lib/command/copy/copy_pipeline.ts",
+    file: "lib/cli/commands/copy/copy_pipeline.ts",
     from: "mark_blobs: true",
     to: "mark_blobs: false",
   }],
@@ -116,7 +116,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job,
   filter: "encoded name",
   edits: [{
-    file: "lib/command/copy/existing_target.ts",
+    file: "lib/cli/commands/copy/existing_target.ts",
     from: "  withFormerName,\n",
     to: "",
   }],
@@ -125,7 +125,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job,
   filter: "PostgreSQL keeps",
   edits: [{
-    file: "lib/command/copy/existing_target.ts",
+    file: "lib/cli/commands/copy/existing_target.ts",
     from: " withOwnTables,",
     to: "",
   }],
@@ -134,7 +134,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job,
   filter: "PostgreSQL keeps",
   edits: [{
-    file: "lib/builtin/postgres/sink/copied_lines.ts",
+    file: "lib/connectors/postgres/sink/copied_lines.ts",
     from: "options.isOfView ||",
     to: "",
   }],
@@ -143,7 +143,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   job,
   filter: "an error in JSON",
   edits: [{
-    file: "lib/builtin/file/error_answers.ts",
+    file: "lib/connectors/file/error_answers.ts",
     from: "return !replacesRows;",
     to: "return true;",
   }],

@@ -7,7 +7,7 @@ function inPlan(
   from: string,
   to: string,
 ): Mutant {
-  const job = `lib/plan/edits/${module}`;
+  const job = `lib/pipelines/plan/edits/${module}`;
   return { name, job, edits: [{ file: `${job}.ts`, from, to }] };
 }
 
@@ -17,8 +17,8 @@ function inFlow(
   from: string,
   to: string,
 ): Mutant {
-  const edits = [{ file: `lib/records/flow/${module}.ts`, from, to }];
-  return { name, job: "lib/records/flow/freed_records", edits };
+  const edits = [{ file: `lib/core/flow/${module}.ts`, from, to }];
+  return { name, job: "lib/core/flow/freed_records", edits };
 }
 
 export const editMutants: readonly Mutant[] = [
@@ -84,7 +84,7 @@ export const editMutants: readonly Mutant[] = [
     name: "an edit is stored before its gap",
     job: "lib/router/handlers/edit_gaps",
     edits: [{
-      file: "lib/metadata/state/apply.ts",
+      file: "lib/core/cluster/state/apply.ts",
       from: "command.gaps.flatMap",
       to: "command.gaps.slice(0, 0).flatMap",
     }],
@@ -93,25 +93,25 @@ export const editMutants: readonly Mutant[] = [
     name: "an edit takes a slot for empty",
     job: "connectors/postgres/renames",
     edits: [{
-      file: "lib/builtin/postgres/changes/unread.ts",
+      file: "lib/connectors/postgres/changes/unread.ts",
       from: "if (!found) return",
       to: "if (!found?.active) return",
     }],
   },
   {
     name: "serve disables a pipeline that was applied by hand",
-    job: "lib/command/serve/served_ids",
+    job: "lib/cli/commands/serve/served_ids",
     edits: [{
-      file: "lib/command/serve/served_ids.ts",
+      file: "lib/cli/commands/serve/served_ids.ts",
       from: "followsFile(history.of(stored.pipelineId))",
       to: "history",
     }],
   },
   {
     name: "a router with old files enables a removed pipeline",
-    job: "lib/command/serve/served_ids",
+    job: "lib/cli/commands/serve/served_ids",
     edits: [{
-      file: "lib/command/serve/served_ids.ts",
+      file: "lib/cli/commands/serve/served_ids.ts",
       from: "if (!this.#ids.has(id)) return false;",
       to: "if (id) return false;",
     }],

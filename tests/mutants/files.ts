@@ -4,51 +4,51 @@ import type { Mutant } from "./mutant.ts";
 export const fileMutants: readonly Mutant[] = [{
   name: "files: totals get cells without types",
   edits: [{
-    file: "lib/plan/cell_paths.ts",
+    file: "lib/pipelines/plan/cell_paths.ts",
     from: " || !!facts.totals",
     to: "",
   }],
-  job: "lib/plan/cell_paths",
+  job: "lib/pipelines/plan/cell_paths",
   filter: "decide about its cells",
 }, {
   name: "files: a missing number makes the first row a header",
   edits: [{
-    file: "lib/formats/header_faults.ts",
+    file: "lib/connectors/shared/formats/header_faults.ts",
     from: "return isWord(cell) ||",
     to: "return !isValue(cell) ||",
   }],
-  job: "lib/formats/header_faults",
+  job: "lib/connectors/shared/formats/header_faults",
 }, {
   name: "files: UTF-8 that is stated as ASCII becomes Windows-1252",
   edits: [{
-    file: "lib/formats/format.ts",
+    file: "lib/connectors/shared/formats/format.ts",
     from: 'ascii.test(label) ? "utf-8" : label',
     to: "label",
   }],
-  job: "lib/builtin/file/stream_source",
+  job: "lib/connectors/file/stream_source",
   filter: "charset of its type",
 }, {
   name: "files: the sink of dead letters keeps implied options",
   edits: [{
-    file: "lib/plan/cell_paths.ts",
+    file: "lib/pipelines/plan/cell_paths.ts",
     from: "withWrittenConnector(deadLetter)",
     to: "deadLetter",
   }],
-  job: "lib/plan/cell_paths",
+  job: "lib/pipelines/plan/cell_paths",
   filter: "that a program sends",
 }, {
   name: "files: a table gets cells as text",
   edits: [{
-    file: "lib/plan/cell_paths.ts",
+    file: "lib/pipelines/plan/cell_paths.ts",
     from: 'if (use !== "auto") return undefined;',
     to: "return undefined;",
   }],
-  job: "lib/plan/cell_paths",
+  job: "lib/pipelines/plan/cell_paths",
   filter: "decide about its cells",
 }, {
   name: "files: a function gets the cells of a folder as text",
   edits: [{
-    file: "lib/connector/files/file_records.ts",
+    file: "lib/connectors/shared/files/file_records.ts",
     from: "requireTypes(this.#options.types);",
     to: "",
   }],
@@ -58,7 +58,7 @@ export const fileMutants: readonly Mutant[] = [{
   name:
     "files: routers of two versions refuse each other's calls of a function",
   edits: [{
-    file: "lib/hosting/placement/stage_digest.ts",
+    file: "lib/router/hosting/placement/stage_digest.ts",
     from: "...untyped, ",
     to: "",
   }],
@@ -67,7 +67,7 @@ export const fileMutants: readonly Mutant[] = [{
 }, {
   name: "files: a function gets the cells of a request as text",
   edits: [{
-    file: "lib/builtin/http/request_typing.ts",
+    file: "lib/connectors/http/request_typing.ts",
     from: "requireTypes(this.#types);",
     to: "",
   }],
@@ -76,7 +76,7 @@ export const fileMutants: readonly Mutant[] = [{
 }, {
   name: "files: a late text changes earlier cells",
   edits: [{
-    file: "lib/command/copy/late_texts.ts",
+    file: "lib/cli/commands/copy/late_texts.ts",
     from: "this.#found.abort();",
     to: "",
   }],
@@ -85,52 +85,52 @@ export const fileMutants: readonly Mutant[] = [{
 }, {
   name: "files: UTF-16 without a mark is read as UTF-8",
   edits: [{
-    file: "lib/formats/encoding.ts",
+    file: "lib/connectors/shared/formats/encoding.ts",
     from: ".test(first)",
     to: '.test("")',
   }],
-  job: "lib/connector/files/saved_files",
+  job: "lib/connectors/shared/files/saved_files",
   filter: "guesses no encoding",
 }, {
   name: "files: only the first sheet is read",
   edits: [{
-    file: "lib/formats/excel/workbook.ts",
+    file: "lib/connectors/shared/formats/excel/workbook.ts",
     from: "if (filled.length < 2) return filled;",
     to: "return filled.slice(0, 1);",
   }],
-  job: "lib/formats/excel/workbook",
+  job: "lib/connectors/shared/formats/excel/workbook",
   filter: "several sheets",
 }, {
   name: "files: the first row of CSV becomes its header",
   edits: [{
-    file: "lib/formats/csv_top.ts",
+    file: "lib/connectors/shared/formats/csv_top.ts",
     from: "!isData(names, below)",
     to: "true",
   }],
-  job: "lib/formats/table_warnings",
+  job: "lib/connectors/shared/formats/table_warnings",
   filter: "looks like data",
 }, {
   name: "files: the first row of a sheet becomes its header",
   edits: [{
-    file: "lib/formats/excel/sheet_table.ts",
+    file: "lib/connectors/shared/formats/excel/sheet_table.ts",
     from: "if (!columns) this.#requireHeader(rows, end);",
     to: "",
   }],
-  job: "lib/formats/table_warnings",
+  job: "lib/connectors/shared/formats/table_warnings",
   filter: "looks like data",
 }, {
   name: "files: a repeated header is stored",
   edits: [{
-    file: "lib/formats/header_faults.ts",
+    file: "lib/connectors/shared/formats/header_faults.ts",
     from: "return repeats ?",
     to: "return false ?",
   }],
-  job: "lib/formats/table_warnings",
+  job: "lib/connectors/shared/formats/table_warnings",
   filter: "a repeated header",
 }, {
   name: "files: one page stands for all",
   edits: [{
-    file: "lib/builtin/file/download_pages.ts",
+    file: "lib/connectors/file/download_pages.ts",
     from: 'pages > 1 && this.#options.pages === "all"',
     to: "true",
   }],
@@ -139,7 +139,7 @@ export const fileMutants: readonly Mutant[] = [{
 }, {
   name: "files: a lake gives its deleted rows",
   edits: [{
-    file: "lib/connector/files/lake.ts",
+    file: "lib/connectors/shared/files/lake.ts",
     from: "if (fault === undefined) return;",
     to: "return;",
   }],
@@ -148,7 +148,7 @@ export const fileMutants: readonly Mutant[] = [{
 }, {
   name: "files: a plain file gets compressed rows",
   edits: [{
-    file: "lib/builtin/file/append.ts",
+    file: "lib/connectors/file/append.ts",
     from: "compressionOf(readAt(file, 0, magicBytes)) === compression) return",
     to: "true) return",
   }],

@@ -17,7 +17,7 @@ export const groupMutants: readonly Mutant[] = [{
   job,
   filter: "no call mixes members",
   edits: [{
-    file: "lib/records/flow/stages/next_call.ts",
+    file: "lib/core/flow/stages/next_call.ts",
     from: "step % partitions !== 0",
     to: "false",
   }],

@@ -1,10 +1,13 @@
 /** Bugs in the way of JSON through blocks of payloads. */
 import type { Mutant } from "./mutant.ts";
 
-const records = "lib/connector/files/file_records.ts";
-const columns = "lib/formats/parquet/payload_columns.ts";
-const source = { job: "lib/formats/json_blocks" };
-const parquet = { job: "lib/formats/parquet/block_file", filter: "of JSON" };
+const records = "lib/connectors/shared/files/file_records.ts";
+const columns = "lib/connectors/shared/formats/parquet/payload_columns.ts";
+const source = { job: "lib/connectors/shared/formats/json_blocks" };
+const parquet = {
+  job: "lib/connectors/shared/formats/parquet/block_file",
+  filter: "of JSON",
+};
 
 export const jsonBlockMutants: readonly Mutant[] = [{
   name: "JSON blocks: an unreadable line joins a block",
@@ -21,11 +24,11 @@ export const jsonBlockMutants: readonly Mutant[] = [{
 }, {
   name: "JSON blocks: a sink gets payloads as the lines of COPY",
   edits: [{
-    file: "lib/data/block_batch.ts",
+    file: "lib/core/records/blocks/block_batch.ts",
     from: "parts.every(hasColumns)",
     to: "true",
   }],
-  job: "lib/data/block_batch",
+  job: "lib/core/records/blocks/block_batch",
 }, {
   name: "JSON blocks: a repeated key shifts a column of Parquet",
   edits: [{ file: columns, from: "field.filled > before", to: "false" }],
@@ -37,25 +40,25 @@ export const jsonBlockMutants: readonly Mutant[] = [{
 }, {
   name: "JSON blocks: two low surrogates count as a pair",
   edits: [{
-    file: "lib/data/valid_json.ts",
+    file: "lib/core/records/json/valid_json.ts",
     from: "unit >= 0xdc00 || ",
     to: "",
   }],
-  job: "lib/data/valid_json",
+  job: "lib/core/records/json/valid_json",
 }, {
   name: "JSON blocks: a late key joins pages of two codecs",
   edits: [{
-    file: "lib/formats/parquet/field_widener.ts",
+    file: "lib/connectors/shared/formats/parquet/field_widener.ts",
     from: "codecNames[column[4]] === style.compression",
     to: "true",
   }],
-  job: "lib/formats/parquet/field_widener",
+  job: "lib/connectors/shared/formats/parquet/field_widener",
 }, {
   name: "JSON blocks: a smaller batch chooses the types",
   edits: [{
-    file: "lib/plan/block_paths.ts",
+    file: "lib/pipelines/plan/block_paths.ts",
     from: " && !keepsBatches(fromStage)",
     to: "",
   }],
-  job: "lib/plan/block_paths",
+  job: "lib/pipelines/plan/block_paths",
 }];

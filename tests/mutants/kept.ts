@@ -2,7 +2,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const job = "lib/router/members/kept";
-const counts = "lib/router/letters/letter_counts.ts";
+const counts = "lib/router/dead_letters/letter_counts.ts";
 
 export const keptMutants: readonly Mutant[] = [{
   name: "a router trusts a report of dead letters that a later one may replace",
@@ -14,10 +14,10 @@ export const keptMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a dead letter is acked before the cluster knows of it",
-  job: "lib/records/dead_letters/kv_dead_letters",
+  job: "lib/core/dead_letters/kv_dead_letters",
   filter: "afterKeep",
   edits: [{
-    file: "lib/records/dead_letters/kv_dead_letters.ts",
+    file: "lib/core/dead_letters/kv_dead_letters.ts",
     from: "await this.cluster?.afterKeep(",
     to: "void (",
   }],
@@ -25,7 +25,7 @@ export const keptMutants: readonly Mutant[] = [{
   name: "the first failed part of a replay overwrites its dead letter at once",
   job: "integration/replay_parts",
   edits: [{
-    file: "lib/records/dead_letters/kv_dead_letters.ts",
+    file: "lib/core/dead_letters/kv_dead_letters.ts",
     from: "await this.cluster?.afterKeep(",
     to:
       'await this.replace(letters[0]!.replayOf ?? ""); await this.cluster?.afterKeep(',
@@ -42,7 +42,7 @@ export const keptMutants: readonly Mutant[] = [{
   name: "a stage keeps the name of a router that was replaced",
   job,
   edits: [{
-    file: "lib/plan/placement.ts",
+    file: "lib/pipelines/plan/placement.ts",
     from: "!removed && address === gone?.address",
     to: "false",
   }],

@@ -3,9 +3,9 @@ import type { Mutant } from "./mutant.ts";
 
 export const leakMutants: readonly Mutant[] = [{
   name: "copy prints the password of a URL",
-  job: "lib/command/copy/hidden_secrets",
+  job: "lib/cli/commands/copy/hidden_secrets",
   edits: [{
-    file: "lib/command/copy/hidden_secrets.ts",
+    file: "lib/cli/commands/copy/hidden_secrets.ts",
     from: "urlWithSecret.test(text)",
     to: "false",
   }],
@@ -21,15 +21,15 @@ export const leakMutants: readonly Mutant[] = [{
   name: "a dead letter shows the token of its stage",
   job: "integration/hidden_tokens",
   edits: [{
-    file: "lib/records/replicas/replica.ts",
+    file: "lib/core/replicas/replica.ts",
     from: "this.hide = parts.hide;",
     to: "",
   }],
 }, {
   name: "access keeps the streams of a revoked token open",
-  job: "lib/net/access/call_gate",
+  job: "lib/core/net/access/call_gate",
   edits: [{
-    file: "lib/net/access/guard.ts",
+    file: "lib/core/net/access/guard.ts",
     from: "gate.checkStreams();",
     to: "",
   }],
@@ -38,7 +38,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_methods",
   filter: "when a rename",
   edits: [{
-    file: "lib/net/access/call_limit.ts",
+    file: "lib/core/net/access/call_limit.ts",
     from: "return lost && outOfReach(lost[0]);",
     to: "return undefined;",
   }],
@@ -47,7 +47,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_methods",
   filter: "count only",
   edits: [{
-    file: "lib/metadata/state/watermarks.ts",
+    file: "lib/core/cluster/state/watermarks.ts",
     from: "counts?.(sourceId) === false",
     to: "false",
   }],
@@ -56,7 +56,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_methods",
   filter: "count only",
   edits: [{
-    file: "lib/router/letters/cluster_letter_handler.ts",
+    file: "lib/router/dead_letters/cluster_letter_handler.ts",
     from: "counts.of(id, reach)",
     to: "counts.of(id)",
   }],
@@ -65,7 +65,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_methods",
   filter: "other readers",
   edits: [{
-    file: "lib/net/access/call_limit.ts",
+    file: "lib/core/net/access/call_limit.ts",
     from: "shownRelated(error.related, this.#reach)",
     to: "error.related",
   }],
@@ -74,7 +74,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/taken_addresses",
   filter: "in its pulls",
   edits: [{
-    file: "lib/records/pull/pull_troubles.ts",
+    file: "lib/core/pull/pull_troubles.ts",
     from: ", ...related && { related }",
     to: "",
   }],
@@ -83,7 +83,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_pods",
   filter: "get no name",
   edits: [{
-    file: "lib/router/handlers/data_plane_handler.ts",
+    file: "lib/router/handlers/source/data_plane_handler.ts",
     from: "init, call)",
     to: "init)",
   }],
@@ -98,9 +98,9 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: a limited token reads what a stored text says about others",
-  job: "lib/net/access/shown_sentences",
+  job: "lib/core/net/access/shown_sentences",
   edits: [{
-    file: "lib/net/access/shown_sentences.ts",
+    file: "lib/core/net/access/shown_sentences.ts",
     from: "namesOthers ? withheldSentence : text",
     to: "text",
   }],
@@ -114,9 +114,9 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: a sidecar learns the sources of other pods",
-  job: "lib/router/handlers/pod_stages",
+  job: "lib/router/handlers/sidecar/pod_stages",
   edits: [{
-    file: "lib/router/handlers/pod_stages.ts",
+    file: "lib/router/handlers/sidecar/pod_stages.ts",
     from: " && it.localEndpoint",
     to: "",
   }],
@@ -125,7 +125,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_methods",
   filter: "refused whole",
   edits: [{
-    file: "lib/records/flow/admission/source_session.ts",
+    file: "lib/core/flow/admission/source_session.ts",
     from: "this.#listener.requireSources?.(view.ids);",
     to: "",
   }],
@@ -134,7 +134,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_methods",
   filter: "each limited role",
   edits: [{
-    file: "lib/net/access/method_names.ts",
+    file: "lib/core/net/access/method_names.ts",
     from: "JoinGroup: byMember,",
     to: "JoinGroup: byService,",
   }],
@@ -152,7 +152,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "integration/teams_pods",
   filter: "records its headers",
   edits: [{
-    file: "lib/router/pending_records.ts",
+    file: "lib/router/status/pending_records.ts",
     from: "this.#ask(sidecar, limits)",
     to: "this.#ask(sidecar.endpoint, limits)",
   }],
@@ -186,10 +186,10 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "access lets a viewer read the record that a stage is stuck on",
-  job: "lib/net/access/method_roles",
+  job: "lib/core/net/access/method_roles",
   filter: "keeps records",
   edits: [{
-    file: "lib/net/access/method_roles.ts",
+    file: "lib/core/net/access/method_roles.ts",
     from: "GetStageErrors: nodes",
     to: "GetStageErrors: viewers",
   }],
@@ -204,10 +204,10 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "access lets a viewer read records",
-  job: "lib/net/access/method_roles",
+  job: "lib/core/net/access/method_roles",
   filter: "keeps records",
   edits: [{
-    file: "lib/net/access/method_roles.ts",
+    file: "lib/core/net/access/method_roles.ts",
     from: "{ Tail: nodes",
     to: "{ Tail: viewers",
   }],
@@ -216,7 +216,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "connectors/hosting/quoted_secrets",
   filter: "quoted secrets stay out",
   edits: [{
-    file: "lib/hosting/worker/write_results.ts",
+    file: "lib/router/hosting/worker/write_results.ts",
     from: "hide(messageOf(error))",
     to: "messageOf(error)",
   }],
@@ -225,32 +225,32 @@ export const leakMutants: readonly Mutant[] = [{
   job: "connectors/hosting/quoted_secrets",
   filter: "warning of a connector",
   edits: [{
-    file: "lib/hosting/stages/remote_driver.ts",
+    file: "lib/router/hosting/stages/remote_driver.ts",
     from: "(it) => hide(`${it}`)",
     to: "(it) => `${it}`",
   }],
 }, {
   // Undoes a fix of c1182c24.
   name: "postgres does not verify the server of a URL with ssl=true",
-  job: "lib/builtin/postgres/login/parameters",
+  job: "lib/connectors/postgres/login/parameters",
   edits: [{
-    file: "lib/builtin/postgres/login/parameters.ts",
+    file: "lib/connectors/postgres/login/parameters.ts",
     from: '["requiressl=1",',
     to: '["ssl=true", "sslmode=require"], ["requiressl=1",',
   }],
 }, {
   name: "http accepts the replay of an old webhook",
-  job: "lib/builtin/http/signatures",
+  job: "lib/connectors/http/signatures",
   edits: [{
-    file: "lib/builtin/http/signatures.ts",
+    file: "lib/connectors/http/signatures.ts",
     from: "Math.abs(age) * 1_000",
     to: "-age * 1_000",
   }],
 }, {
   name: "mirror sends an excluded column after a rename",
-  job: "lib/mirror/backfill/exclusions",
+  job: "lib/connectors/shared/mirror/backfill/exclusions",
   edits: [{
-    file: "lib/mirror/backfill/exclusions.ts",
+    file: "lib/connectors/shared/mirror/backfill/exclusions.ts",
     from: "column.number === number || column.name === name",
     to: "column.name === name",
   }],
@@ -258,7 +258,7 @@ export const leakMutants: readonly Mutant[] = [{
   name: "mirror sends an excluded column under the name of a new parent",
   job: "connectors/mirror/source_migrations",
   edits: [{
-    file: "lib/builtin/postgres/backfill/catalog.ts",
+    file: "lib/connectors/postgres/backfill/catalog.ts",
     from: "[...tree.slice(1), ...ancestors]",
     to: "[...tree.slice(0, 0), ...ancestors]",
   }],
@@ -266,24 +266,24 @@ export const leakMutants: readonly Mutant[] = [{
   name: "mirror sends the changes of an excluded partition that came and went",
   job: "connectors/mirror/source_migrations",
   edits: [{
-    file: "lib/builtin/postgres/backfill/stream_tables.ts",
+    file: "lib/connectors/postgres/backfill/stream_tables.ts",
     from: "catalog.withhold(table);",
     to: "",
   }],
 }, {
   name: "mysql sends an excluded column after an exchange of partitions",
-  job: "lib/builtin/mysql/backfill/admission",
+  job: "lib/connectors/mysql/backfill/admission",
   edits: [{
-    file: "lib/builtin/mysql/backfill/copy_state.ts",
+    file: "lib/connectors/mysql/backfill/copy_state.ts",
     from: "withoutPeers(state.exclusions, ids)",
     to: "withoutPeers(state.exclusions, ids.slice(0, 0))",
   }],
 }, {
   // Undoes a fix of 1d9fa99b.
   name: "mysql sends the shadow table of an excluded table",
-  job: "lib/builtin/mysql/changes/selection",
+  job: "lib/connectors/mysql/changes/selection",
   edits: [{
-    file: "lib/builtin/mysql/changes/selection.ts",
+    file: "lib/connectors/mysql/changes/selection.ts",
     from: "!excludes(schema, shadowName.exec(name)?.[1] ?? name) &&",
     to: "",
   }],

@@ -15,18 +15,18 @@ export const leftoverMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a router keeps each chunk of the snapshot that it receives",
-  job: "lib/router/handlers/raft_handler",
+  job: "lib/router/handlers/cluster/raft_handler",
   filter: "keeps no frame",
   edits: [{
-    file: "lib/router/handlers/snapshot_intake.ts",
+    file: "lib/router/handlers/cluster/snapshot_intake.ts",
     from: "abortable(reading.next(), stopped.signal)",
     to: "Promise.race([admission.ended, reading.next()])",
   }],
 }, {
   name: "the cache of a lookup keeps the whole block of each answer",
-  job: "lib/records/flow/calls/lookup_cache",
+  job: "lib/core/flow/calls/lookup_cache",
   edits: [{
-    file: "lib/records/flow/calls/lookup_cache.ts",
+    file: "lib/core/flow/calls/lookup_cache.ts",
     from: "new Uint8Array(answer)",
     to: "answer",
   }],
@@ -35,11 +35,11 @@ export const leftoverMutants: readonly Mutant[] = [{
   job: "integration/leftovers/bytes",
   args: ["lookup"],
   edits: [{
-    file: "lib/records/flow/calls/lookup_cache.ts",
+    file: "lib/core/flow/calls/lookup_cache.ts",
     from: "  #bytes = 0;",
     to: "  #bytes = 0; oldest = this.#entries.keys();",
   }, {
-    file: "lib/records/flow/calls/lookup_cache.ts",
+    file: "lib/core/flow/calls/lookup_cache.ts",
     from: "return entry.answer;",
     to:
       "this.#entries.delete(key); this.#entries.set(key, entry); return entry.answer;",

@@ -47,7 +47,7 @@ const bugs: readonly [
   [
     "believes in a silent leader if it has no vote",
     "without a vote that has the data",
-    "metadata/raft/step.ts",
+    "core/cluster/raft/step.ts",
     "return void (core.lead = 0);",
     "return;",
   ],
@@ -93,10 +93,10 @@ const simulated: readonly Mutant[] = bugs.map((
 export const memberMutants: readonly Mutant[] = [...simulated, {
   name: "members: forwards a change that it has decided as the leader",
   edits: [{
-    file: "lib/metadata/consensus/requests.ts",
+    file: "lib/core/cluster/consensus/requests.ts",
     from: '.role !== "leader") return refusalError("noLeader");',
     to: '.role === undefined) return refusalError("noLeader");',
   }],
-  job: "lib/metadata/consensus/driver",
+  job: "lib/core/cluster/consensus/driver",
   filter: "forwards no change",
 }];

@@ -5,7 +5,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror from postgres undoes a change with an older row of its copy",
   job: "connectors/postgres/copy_rules",
   edits: [{
-    file: "lib/builtin/postgres/backfill/visibility.ts",
+    file: "lib/connectors/postgres/backfill/visibility.ts",
     from: "if (!this.#sees(xid)) this.#passed.push(xid);",
     to: "",
   }],
@@ -21,7 +21,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "an added function gets updates that have waited",
   job: "connectors/mirror/omitted_values",
   edits: [{
-    file: "lib/records/flow/pipelines/record_restart.ts",
+    file: "lib/core/flow/pipelines/record_restart.ts",
     from: "return getsWholeRows(next)",
     to: "return false && getsWholeRows(next)",
   }],
@@ -30,7 +30,7 @@ export const mirrorMutants: readonly Mutant[] = [{
     "mirror in kafka loses a computed field if an update omits a long value",
   job: "connectors/mirror/kafka_mirror",
   edits: [{
-    file: "lib/builtin/kafka/mirror/table_write.ts",
+    file: "lib/connectors/kafka/mirror/table_write.ts",
     from: "await this.#takeFields(stored);",
     to: "",
   }],
@@ -38,15 +38,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror gives a function no omitted value",
   job: "connectors/mirror/omitted_values",
   edits: [{
-    file: "lib/builtin/postgres/changes/omitted_values.ts",
+    file: "lib/connectors/postgres/changes/omitted_values.ts",
     from: "i, payloads.get(i))",
     to: "i)",
   }],
 }, {
   name: "mirror writes an omitted value of a later time",
-  job: "lib/builtin/postgres/backfill/partial_updates",
+  job: "lib/connectors/postgres/backfill/partial_updates",
   edits: [{
-    file: "lib/mirror/changes/rows.ts",
+    file: "lib/connectors/shared/mirror/changes/rows.ts",
     from: "crc32(json) !== checksum",
     to: "true",
   }],
@@ -54,7 +54,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror forgets a row whose omitted value it cannot read",
   job: "connectors/mirror/omitted_values",
   edits: [{
-    file: "lib/builtin/postgres/backfill/mirror_values.ts",
+    file: "lib/connectors/postgres/backfill/mirror_values.ts",
     from: "table.id, keys)",
     to: "table.id, [])",
   }],
@@ -62,7 +62,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror erases a computed column if an update omits a long value",
   job: "connectors/mirror/sqlite_mirror",
   edits: [{
-    file: "lib/mirror/changes/rows.ts",
+    file: "lib/connectors/shared/mirror/changes/rows.ts",
     from: "if (unchanged.length > 0) this.#keepFields();",
     to: "",
   }],
@@ -70,15 +70,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror from postgres takes a rewritten table for empty",
   job: "connectors/postgres/copy_rules",
   edits: [{
-    file: "lib/builtin/postgres/backfill/row_connection.ts",
+    file: "lib/connectors/postgres/backfill/row_connection.ts",
     from: "[parseOf(query), copy]",
     to: "[copy]",
   }],
 }, {
   name: "mirror forgets the later tables of a group in a crash",
-  job: "lib/mirror/backfill/mirror_read",
+  job: "lib/connectors/shared/mirror/backfill/mirror_read",
   edits: [{
-    file: "lib/mirror/backfill/progress.ts",
+    file: "lib/connectors/shared/mirror/backfill/progress.ts",
     from: "queue: [...jobs, ...state.queue], again",
     to: "again",
   }],
@@ -86,7 +86,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror from postgres lets a setting of the server round floats",
   job: "connectors/postgres/server_settings",
   edits: [{
-    file: "lib/builtin/postgres/changes/settings.ts",
+    file: "lib/connectors/postgres/changes/settings.ts",
     from: 'extra_float_digits: "3",',
     to: "",
   }],
@@ -94,7 +94,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror lets a type that the user has chosen round a value",
   job: "connectors/mirror/chosen_types",
   edits: [{
-    file: "lib/builtin/postgres/mirror/converted_rows.ts",
+    file: "lib/connectors/postgres/mirror/converted_rows.ts",
     from: 'if (op !== "delete") this.#check(i, this.after, this.#checked);',
     to: "",
   }],
@@ -102,7 +102,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror misses a type that the user narrows while it runs",
   job: "connectors/mirror/chosen_types",
   edits: [{
-    file: "lib/builtin/postgres/mirror/ledger.ts",
+    file: "lib/connectors/postgres/mirror/ledger.ts",
     from: "...guardOf(statements)",
     to: "...guardOf([])",
   }],
@@ -110,36 +110,36 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror reads the bounds of a kept partition in the target's zone",
   job: "connectors/mirror/chosen_types",
   edits: [{
-    file: "lib/builtin/postgres/mirror/ledger.ts",
+    file: "lib/connectors/postgres/mirror/ledger.ts",
     from: "sql`set local time zone 'UTC'`,",
     to: "",
   }],
 }, {
   name: "mirror from mysql reads a large unsigned number as negative",
-  job: "lib/builtin/mysql/binlog/values",
+  job: "lib/connectors/mysql/binlog/values",
   edits: [{
-    file: "lib/builtin/mysql/binlog/values.ts",
+    file: "lib/connectors/mysql/binlog/values.ts",
     from: "isUnsigned ? value : value << unused >> unused",
     to: "value << unused >> unused",
   }],
 }, {
   name: "mirror from mysql skips a purged binlog without a gap",
-  job: "lib/builtin/mysql/changes/gaps",
+  job: "lib/connectors/mysql/changes/gaps",
   edits: [{
-    file: "lib/builtin/mysql/changes/gaps.ts",
+    file: "lib/connectors/mysql/changes/gaps.ts",
     from: "return { cursor: at(done.union(purged)), gap };",
     to: "return { cursor: at(done.union(purged)) };",
   }],
 }, {
   // Undoes a fix of 9e0cdfc2.
   name: "mirror loses changes when a buffer repeats records within a batch",
-  job: "lib/mirror/versions/store_driver",
+  job: "lib/connectors/shared/mirror/versions/store_driver",
   edits: [{
-    file: "lib/mirror/versions/store_driver.ts",
+    file: "lib/connectors/shared/mirror/versions/store_driver.ts",
     from: "this.#reached = position;",
     to: "if (position > this.#reached) this.#reached = position;",
   }, {
-    file: "lib/mirror/whole/sorting.ts",
+    file: "lib/connectors/shared/mirror/whole/sorting.ts",
     from: 'order !== "repeat" && ',
     to: "",
   }],
@@ -148,7 +148,7 @@ export const mirrorMutants: readonly Mutant[] = [{
     "mirror shows a part of a transaction if one batch needs several commits",
   job: "connectors/mirror/kept_changes",
   edits: [{
-    file: "lib/builtin/postgres/mirror/transactions.ts",
+    file: "lib/connectors/postgres/mirror/transactions.ts",
     from: " ||\n      this.changes.goesOnAfter(last)",
     to: "",
   }],
@@ -157,15 +157,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/mirror/kept_changes",
   filter: "PostgreSQL",
   edits: [{
-    file: "lib/builtin/postgres/mirror/transactions.ts",
+    file: "lib/connectors/postgres/mirror/transactions.ts",
     from: "Math.max(last, changes.index - 1)",
     to: "first < 0 ? changes.index - 1 : last",
   }],
 }, {
   name: "mirror from mysql gives two transactions one number after a failover",
-  job: "lib/builtin/mysql/changes/transactions",
+  job: "lib/connectors/mysql/changes/transactions",
   edits: [{
-    file: "lib/builtin/mysql/changes/transactions.ts",
+    file: "lib/connectors/mysql/changes/transactions.ts",
     from: " && this.cursor.number === this.#start.number",
     to: "",
   }],
@@ -174,7 +174,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/conditions/postgres",
   filter: "into PgBouncer",
   edits: [{
-    file: "lib/builtin/postgres/mirror/target.ts",
+    file: "lib/connectors/postgres/mirror/target.ts",
     from: "await this.transactions?.commitNotices();",
     to: "await this.transactions?.commitNotices().catch(() => {});",
   }],
@@ -183,7 +183,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/mirror/kept_changes",
   filter: "SQLite",
   edits: [{
-    file: "lib/mirror/versions/store_driver.ts",
+    file: "lib/connectors/shared/mirror/versions/store_driver.ts",
     from: "isFenced: false",
     to: "isFenced: true",
   }],
@@ -191,7 +191,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror lets the lines of a late router bring a deleted row back",
   job: "connectors/mirror/postgres_mirror_sink",
   edits: [{
-    file: "lib/builtin/postgres/mirror/ledger.ts",
+    file: "lib/connectors/postgres/mirror/ledger.ts",
     from: "writes = $3::bigint for share",
     to: "writes >= $3::bigint for share",
   }],
@@ -199,15 +199,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror's copy keeps the old rows that its own batch has written",
   job: "connectors/mirror/postgres_mirror_trips",
   edits: [{
-    file: "lib/builtin/postgres/mirror/table_copy.ts",
+    file: "lib/connectors/postgres/mirror/table_copy.ts",
     from: "target.known.noteWrite(destination);",
     to: "",
   }],
 }, {
   name: "mirror keeps changes that a failover has lost",
-  job: "lib/mirror/backfill/delivered",
+  job: "lib/connectors/shared/mirror/backfill/delivered",
   edits: [{
-    file: "lib/mirror/backfill/delivered.ts",
+    file: "lib/connectors/shared/mirror/backfill/delivered.ts",
     from: "!await primary.has(sent, last.server)",
     to: "false",
   }],
@@ -215,7 +215,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "verify's digests overlook values that two rows have swapped",
   job: "connectors/mirror/verify_digests",
   edits: [{
-    file: "lib/builtin/postgres/row_digests.ts",
+    file: "lib/connectors/postgres/row_digests.ts",
     from: "bytesOf(table.columns)",
     to: "bytesOf(table.columns.filter((it) => !key.includes(it)))",
   }],
@@ -223,7 +223,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "verify's digests skip a row between two pages",
   job: "connectors/mirror/verify_digests",
   edits: [{
-    file: "lib/builtin/postgres/row_digests.ts",
+    file: "lib/connectors/postgres/row_digests.ts",
     from: "offset ${rows - 1}",
     to: "offset ${rows}",
   }],
@@ -231,7 +231,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "verify's digests trust a policy that hides rows",
   job: "connectors/mirror/verify_digests",
   edits: [{
-    file: "lib/builtin/postgres/row_digests.ts",
+    file: "lib/connectors/postgres/row_digests.ts",
     from: 'row_security: "off",',
     to: "",
   }],
@@ -239,7 +239,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "verify's digests round floats",
   job: "connectors/mirror/verify_digests",
   edits: [{
-    file: "lib/builtin/postgres/row_digests.ts",
+    file: "lib/connectors/postgres/row_digests.ts",
     from: "...mirrorText,",
     to: '...mirrorText, extra_float_digits: "0",',
   }],
@@ -247,7 +247,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "verify's digests skip a key that has NULL",
   job: "connectors/mirror/verify_digests",
   edits: [{
-    file: "lib/builtin/postgres/mirror/inspector.ts",
+    file: "lib/connectors/postgres/mirror/inspector.ts",
     from: " || key.some((it) => !it.isNotNull)",
     to: "",
   }],
@@ -255,15 +255,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "verify's digests ignore a function",
   job: "connectors/mirror/verify_digests",
   edits: [{
-    file: "lib/hosting/stages/verify_pipeline.ts",
+    file: "lib/router/hosting/stages/verify_pipeline.ts",
     from: "functions.length === 0 &&",
     to: "",
   }],
 }, {
   name: "verify's digests compare only the counts",
-  job: "lib/mirror/verify/digest_balance",
+  job: "lib/connectors/shared/mirror/verify/digest_balance",
   edits: [{
-    file: "lib/mirror/verify/digest_balance.ts",
+    file: "lib/connectors/shared/mirror/verify/digest_balance.ts",
     from: " || sum !== 0n",
     to: "",
   }],
@@ -272,81 +272,81 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/mirror/verify",
   filter: "verify of PostgreSQL",
   edits: [{
-    file: "lib/mirror/verify/comparison.ts",
+    file: "lib/connectors/shared/mirror/verify/comparison.ts",
     from: "await this.keys(table, absent.map((i) => keys[i]!));",
     to: "",
   }],
 }, {
   name:
     "mirror from mysql trusts a cascade through a table that is being copied",
-  job: "lib/builtin/mysql/backfill/stale_tables",
+  job: "lib/connectors/mysql/backfill/stale_tables",
   edits: [{
-    file: "lib/builtin/mysql/backfill/stale_tables.ts",
+    file: "lib/connectors/mysql/backfill/stale_tables.ts",
     from: "?.isSecond ?? !isRead(state, id)",
     to: "?.isSecond ?? true",
   }],
 }, {
   name:
     "mirror from mysql deletes a row before a cascade has found its children",
-  job: "lib/builtin/mysql/backfill/cascade_paths",
+  job: "lib/connectors/mysql/backfill/cascade_paths",
   edits: [{
-    file: "lib/builtin/mysql/backfill/cascade_paths.ts",
+    file: "lib/connectors/mysql/backfill/cascade_paths.ts",
     from: "found.paths.push(",
     to: "found.paths.unshift(",
   }],
 }, {
   name: "mirror from mysql misses the cascades of a table before its rename",
-  job: "lib/builtin/mysql/backfill/cascade_graph",
+  job: "lib/connectors/mysql/backfill/cascade_graph",
   edits: [{
-    file: "lib/builtin/mysql/backfill/cascade_graph.ts",
+    file: "lib/connectors/mysql/backfill/cascade_graph.ts",
     from: "? moved : [],",
     to: "? [] : [],",
   }],
 }, {
   name: "mirror moves a local time that the clocks skip",
-  job: "lib/builtin/postgres/mirror/conversions",
+  job: "lib/connectors/postgres/mirror/conversions",
   edits: [{
-    file: "lib/builtin/postgres/mirror/conversions.ts",
+    file: "lib/connectors/postgres/mirror/conversions.ts",
     from: " && !(isLocal && isSkipped(text, zone))",
     to: "",
   }],
 }, {
   name: "mirror reads an instant as a local time",
-  job: "lib/builtin/postgres/mirror/conversions",
+  job: "lib/connectors/postgres/mirror/conversions",
   edits: [{
-    file: "lib/builtin/postgres/mirror/conversions.ts",
+    file: "lib/connectors/postgres/mirror/conversions.ts",
     from: 'zone !== "UTC" && !isInstant',
     to: 'zone !== "UTC"',
   }],
 }, {
   name: "mirror makes each column of a table a boolean",
-  job: "lib/builtin/postgres/mirror/fitting",
+  job: "lib/connectors/postgres/mirror/fitting",
   edits: [{
-    file: "lib/builtin/postgres/mirror/fitting.ts",
+    file: "lib/connectors/postgres/mirror/fitting.ts",
     from: "tinyint1 && details?.[at]?.isFlag",
     to: "tinyint1 && details?.[at]",
   }],
 }, {
   name: "cutover switches although the source was written meanwhile",
-  job: "lib/cutover/cutover",
+  job: "lib/connectors/shared/cutover/cutover",
   edits: [{
-    file: "lib/cutover/cutover.ts",
+    file: "lib/connectors/shared/cutover/cutover.ts",
     from: "yield* watch.requireUnchanged(before, only);",
     to: "",
   }],
 }, {
   name: "cutover with a proof misses a write to a mirrored table",
-  job: "lib/cutover/cutover",
+  job: "lib/connectors/shared/cutover/cutover",
   edits: [{
-    file: "lib/cutover/source_watch.ts",
+    file: "lib/connectors/shared/cutover/source_watch.ts",
     from: "(await move.ledger()).position",
     to: '""',
   }],
 }, {
   name: "cutover prints the secret of a setting",
-  job: "lib/cutover/postgres/steps",
+  job: "lib/connectors/postgres/cutover/steps",
   edits: [{
-    file: "lib/cutover/postgres/steps.ts",
+    file: "lib/connectors/postgres/cutover/steps.ts",
     from: "(secret|pass|",
     to: "(pass|",
   }],
@@ -354,15 +354,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "cutover leaves the old rows of a late foreign key unchecked",
   job: "connectors/cutover/manual",
   edits: [{
-    file: "lib/cutover/postgres/late_objects.ts",
+    file: "lib/connectors/postgres/cutover/late_objects.ts",
     from: "validation: all,",
     to: 'validation: ["select"],',
   }],
 }, {
   name: "a mirror of MySQL takes the expression from a generated column",
-  job: "lib/builtin/postgres/mirror/table_plan",
+  job: "lib/connectors/postgres/mirror/table_plan",
   edits: [{
-    file: "lib/builtin/postgres/mirror/table_plan.ts",
+    file: "lib/connectors/postgres/mirror/table_plan.ts",
     from: "serials && details &&",
     to: "details &&",
   }],
@@ -370,7 +370,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "cutover lets a sequence give its last number again",
   job: "connectors/cutover/manual",
   edits: [{
-    file: "lib/cutover/postgres/target_switch.ts",
+    file: "lib/connectors/postgres/cutover/target_switch.ts",
     from: 'setval(name, value, "isCalled")',
     to: "setval(name, value, false)",
   }],
@@ -378,7 +378,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror keeps the row of a dropped update",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/records/flow/calls/dropped_changes.ts",
+    file: "lib/core/flow/calls/dropped_changes.ts",
     from: 'return change ? "call" : "end";',
     to: 'return "end";',
   }],
@@ -386,7 +386,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror guesses at a dropped delete: an archive loses its row",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/records/flow/calls/dropped_changes.ts",
+    file: "lib/core/flow/calls/dropped_changes.ts",
     from: "change.isPartial",
     to: "false",
   }],
@@ -394,7 +394,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror stops at a delete in a table that a function leaves out",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/records/flow/calls/dropped_changes.ts",
+    file: "lib/core/flow/calls/dropped_changes.ts",
     from: "choosesTables || ",
     to: "",
   }],
@@ -402,15 +402,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror guesses at a dropped delete: a failing filter keeps its row",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/records/flow/calls/dropped_changes.ts",
+    file: "lib/core/flow/calls/dropped_changes.ts",
     from: 'failed: { insert: "filled",',
     to: "failed: {",
   }],
 }, {
   name: "a stop lets later changes pass a dropped one",
-  job: "lib/records/flow/stops",
+  job: "lib/core/flow/stops",
   edits: [{
-    file: "lib/records/flow/stages/batch_run.ts",
+    file: "lib/core/flow/stages/batch_run.ts",
     from: "if (hasGap && ",
     to: "if (false && ",
   }],
@@ -418,7 +418,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror writes the old row of a dropped delete",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/records/flow/calls/dropped_changes.ts",
+    file: "lib/core/flow/calls/dropped_changes.ts",
     from: 'change?.op === "delete"',
     to: "false",
   }],
@@ -426,7 +426,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "a reshaped delete overwrites its row",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/sql/rows.ts",
+    file: "lib/connectors/shared/sql/rows.ts",
     from: "refuseReshaped(batch, i, table);",
     to: "",
   }],
@@ -434,7 +434,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "a delete loses its type in a function",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/records/flow/calls/kept_removals.ts",
+    file: "lib/core/flow/calls/kept_removals.ts",
     from: 'type !== "" && !lacksEntry',
     to: "!lacksEntry",
   }],
@@ -442,7 +442,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "a function without a mirror gets no omitted value",
   job: "connectors/mirror/functions",
   edits: [{
-    file: "lib/builtin/postgres/source.ts",
+    file: "lib/connectors/postgres/source.ts",
     from: "stream.changes.rows = values;",
     to: "",
   }],
@@ -451,7 +451,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/sql/lost_rows",
   filter: "other schemas",
   edits: [{
-    file: "lib/sql/query/table_choice.ts",
+    file: "lib/connectors/shared/sql/query/table_choice.ts",
     from: "if (tables.length === 0) return;",
     to: "return;",
   }],
@@ -459,7 +459,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "cutover leaves the source open by default",
   job: "connectors/cutover/manual",
   edits: [{
-    file: "lib/command/mirrors/cutover.ts",
+    file: "lib/cli/commands/mirror/cutover.ts",
     from: '!flags.isSet("no-freeze")',
     to: "false",
   }],
@@ -467,7 +467,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "cutover leaves the target in another time zone",
   job: "connectors/cutover/settings",
   edits: [{
-    file: "lib/cutover/postgres/move.ts",
+    file: "lib/connectors/postgres/cutover/move.ts",
     from: "...this.#application!.steps,",
     to: "",
   }],

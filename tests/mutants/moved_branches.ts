@@ -1,36 +1,36 @@
 /** Bugs that lose or repeat the records of a moved branch. */
 import type { Mutant } from "./mutant.ts";
 
-const flow = "lib/records/flow/pipelines";
+const flow = "lib/core/flow/pipelines";
 
 function inFlow(name: string, file: string, from: string, to: string): Mutant {
-  const job = "lib/records/flow/moved_branches";
+  const job = "lib/core/flow/moved_branches";
   return { name: `moved branches: ${name}`, job, edits: [{ file, from, to }] };
 }
 
-/** For the situations of tests/lib/records/flow/waiting_records_test.ts. */
+/** For the situations of tests/lib/core/flow/waiting_records_test.ts. */
 function inEdit(name: string, file: string, from: string, to: string): Mutant {
-  const edits = [{ file: `lib/records/${file}.ts`, from, to }];
-  const job = "lib/records/flow/waiting_records";
+  const edits = [{ file: `lib/core/${file}.ts`, from, to }];
+  const job = "lib/core/flow/waiting_records";
   return { name: `waiting records: ${name}`, job, edits };
 }
 
 export const movedBranchMutants: readonly Mutant[] = [
   inEdit(
     "each edit starts them again",
-    "pipeline/joint_edit",
+    "topology/joint_edit",
     "if (this.#isAltered(waiting)) return true;",
     "if (waiting) return true;",
   ),
   inEdit(
     "a new mask does not see them",
-    "pipeline/joint_edit",
+    "topology/joint_edit",
     "if (this.#isAltered(waiting)) return true;",
     "if (this.presentOf(waiting)) return false;",
   ),
   inEdit(
     "an added sink misses them",
-    "pipeline/joint_edit",
+    "topology/joint_edit",
     "return isOpened &&",
     "return false &&",
   ),
@@ -88,7 +88,7 @@ export const movedBranchMutants: readonly Mutant[] = [
     job: "integration/edited_pipelines",
     filter: "consumers pull",
     edits: [{
-      file: "lib/records/flow/admission/receiver.ts",
+      file: "lib/core/flow/admission/receiver.ts",
       from: "fence.close();",
       to: "",
     }],
@@ -99,7 +99,7 @@ export const movedBranchMutants: readonly Mutant[] = [
     job: "integration/edited_pipelines",
     filter: "without its ack",
     edits: [{
-      file: "lib/records/pull/stage_outlet.ts",
+      file: "lib/core/pull/stage_outlet.ts",
       from: "signal.reason === recordsMove",
       to: "false",
     }],
@@ -109,7 +109,7 @@ export const movedBranchMutants: readonly Mutant[] = [
     job: "integration/edited_pipelines",
     filter: "however long",
     edits: [{
-      file: "lib/records/pull/pull_supervisor.ts",
+      file: "lib/core/pull/pull_supervisor.ts",
       from: "this.#isEdited(pull.target)",
       to: "false",
     }],
@@ -121,7 +121,7 @@ export const movedBranchMutants: readonly Mutant[] = [
       "if (batch.order < next.firstOrder)",
       "if (false)",
     ),
-    job: "lib/records/flow/drawn_graphs",
+    job: "lib/core/flow/drawn_graphs",
     filter: "move routes",
   },
   {
@@ -131,7 +131,7 @@ export const movedBranchMutants: readonly Mutant[] = [
       "if (batch.order < next.firstOrder)",
       "if (true)",
     ),
-    job: "lib/records/flow/drawn_graphs",
+    job: "lib/core/flow/drawn_graphs",
     filter: "move routes",
   },
   inFlow(
@@ -142,7 +142,7 @@ export const movedBranchMutants: readonly Mutant[] = [
   ),
   inFlow(
     "a swap of targets counts as two new addresses",
-    "lib/records/pipeline/joint_edit.ts",
+    "lib/core/topology/joint_edit.ts",
     "sinks.filter(this.#isSwitched, this)",
     "sinks.slice(0, 0)",
   ),

@@ -35,14 +35,14 @@ const sourceMutants: readonly Mutant[] = bugs.map((
   name: `cutover from MySQL ${name}`,
   job: "connectors/cutover/mysql",
   filter: name.includes("MariaDB") ? "mariadb" : "mysql",
-  edits: [{ file: `lib/cutover/mysql/${file}.ts`, from, to }],
+  edits: [{ file: `lib/connectors/mysql/cutover/${file}.ts`, from, to }],
 }));
 
 export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   name: "cutover from MySQL misses a sequence that a default names as a text",
   job: "connectors/cutover/counters",
   edits: [{
-    file: "lib/builtin/postgres/counters.ts",
+    file: "lib/connectors/postgres/counters.ts",
     from: "nextval[(]{2,}",
     to: "nextval[(]{3,}",
   }],
@@ -50,7 +50,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   name: "cutover from MySQL gives a view to an owner that sees other rows",
   job: "connectors/cutover/handover",
   edits: [{
-    file: "lib/cutover/postgres/fitness/rights.ts",
+    file: "lib/connectors/postgres/cutover/fitness/rights.ts",
     from: "readable.has(it)",
     to: "readable.add(it)",
   }],
@@ -59,7 +59,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   job: "connectors/cutover/fitness",
   filter: "own names",
   edits: [{
-    file: "lib/cutover/postgres/fitness/names.ts",
+    file: "lib/connectors/postgres/cutover/fitness/names.ts",
     from: "scene.source ? [] : twinsOf(scene)",
     to: "twinsOf(scene).slice(0, 0)",
   }],
@@ -68,7 +68,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   job: "connectors/cutover/mysql_types",
   filter: "mariadb",
   edits: [{
-    file: "lib/builtin/postgres/mirror/conversions.ts",
+    file: "lib/connectors/postgres/mirror/conversions.ts",
     from: 'isInstant && form === "local"',
     to: 'isInstant && form === "date"',
   }],
@@ -77,7 +77,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   job: "connectors/cutover/mysql_types",
   filter: "mariadb",
   edits: [{
-    file: "lib/builtin/mysql/backfill/unlogged_rows.ts",
+    file: "lib/connectors/mysql/backfill/unlogged_rows.ts",
     from: "withSeen(state, id, { isLeftOut: true })",
     to: "state",
   }],

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const neighbourMutants: readonly Mutant[] = [{
   name: "neighbours: a source has no floor",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "floor of several",
   edits: [{
     file: "lib/base/memory_bounds.ts",
@@ -13,101 +13,101 @@ export const neighbourMutants: readonly Mutant[] = [{
 }, {
   name:
     "neighbours: a source whose stream was ended no longer counts as starved",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "stays starved",
   edits: [{
-    file: "lib/records/flow/admission/source_session.ts",
+    file: "lib/core/flow/admission/source_session.ts",
     from: "if (waiting && this.isCrowdedOut) {",
     to: "if (waiting && this.closed) {",
   }],
 }, {
   name: "neighbours: outputs may take any room",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "stay within",
   edits: [{
-    file: "lib/records/flow/stages/stage_run.ts",
+    file: "lib/core/flow/stages/stage_run.ts",
     from: "if (!this.lacksOutputRoom) return true;",
     to: "if (account) return true;",
   }],
 }, {
   name: "neighbours: a call is not cut to the room",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "begin together",
   edits: [{
-    file: "lib/records/flow/stages/stage_run.ts",
+    file: "lib/core/flow/stages/stage_run.ts",
     from: "? this.outputs.recordsMax(account, this.#working.length)",
     to: "? Infinity",
   }],
 }, {
   name: "neighbours: open calls take no room",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "begin together",
   edits: [{
-    file: "lib/records/flow/stages/batch_outcomes.ts",
+    file: "lib/core/flow/stages/batch_outcomes.ts",
     from: "outputs.expectedOf(positions.length)",
     to: "outputs.expectedOf(0)",
   }],
 }, {
   name: "neighbours: batches leave no room for outputs",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "still makes outputs",
   edits: [{
-    file: "lib/records/flow/acks/budget.ts",
+    file: "lib/core/flow/acks/budget.ts",
     from: "outputShare = 0.5",
     to: "outputShare = 0",
   }],
 }, {
   name: "neighbours: an idle source waits for its largest batch",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "of the past",
   edits: [{
-    file: "lib/records/flow/admission/next_batch.ts",
+    file: "lib/core/flow/admission/next_batch.ts",
     from: "!this.#isKnown && account.isIdle && budget.mayReadAhead",
     to: "false",
   }],
 }, {
   name: "neighbours: a starved source looks idle",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "names the holders",
   edits: [{
-    file: "lib/records/flow/admission/crowding.ts",
+    file: "lib/core/flow/admission/crowding.ts",
     from: "it.isCrowdedOut)",
     to: "it.closed)",
   }],
 }, {
   name: "neighbours: the reserve runs out without a warning",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "reported as short",
   edits: [{
-    file: "lib/records/flow/acks/budget.ts",
+    file: "lib/core/flow/acks/budget.ts",
     from: "shortReserveShare = 0.35",
     to: "shortReserveShare = 2",
   }],
 }, {
   name: "neighbours: all replays count as one source",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "replays",
   edits: [{
-    file: "lib/records/flow/admission/replayer.ts",
+    file: "lib/core/flow/admission/replayer.ts",
     from: "const account = this.#accounts.get(run) ??",
     to:
       "run = this.#pipelines as never;\nconst account = this.#accounts.get(run) ??",
   }],
 }, {
   name: "neighbours: a queue ignores the memory limit",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "a queue takes",
   edits: [{
-    file: "lib/records/flow/flow_options.ts",
+    file: "lib/core/flow/flow_options.ts",
     from: "stageQueueShare = 0.25",
     to: "stageQueueShare = 64",
   }],
 }, {
   name: "neighbours: an idle port has no reserve",
-  job: "lib/connector/backlog",
+  job: "lib/connectors/shared/contract/backlog",
   filter: "reserve",
   edits: [{
-    file: "lib/connector/backlog.ts",
+    file: "lib/connectors/shared/contract/backlog.ts",
     from: "held === 0 && bytes <= (free + reserve) * loneBatchShare",
     to: "false",
   }],
@@ -116,43 +116,43 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/router/waiting_room",
   filter: "floor",
   edits: [{
-    file: "lib/router/events/waiting_room.ts",
+    file: "lib/router/handlers/source/events/waiting_room.ts",
     from: "own >= free && own + bytes > floor",
     to: "own >= free",
   }],
 }, {
   name: "neighbours: nested loops get no warning",
-  job: "lib/records/pipeline/loop_warnings",
+  job: "lib/core/topology/loop_warnings",
   filter: "advises",
   edits: [{
-    file: "lib/records/pipeline/loop_warnings.ts",
+    file: "lib/core/topology/loop_warnings.ts",
     from: "loops > 1",
     to: "loops > 2",
   }],
 }, {
   name: "neighbours: each test of a dead sink brings more outputs",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "an hour",
   edits: [{
-    file: "lib/records/flow/stages/stage_run.ts",
+    file: "lib/core/flow/stages/stage_run.ts",
     from: " || target.unfinished > 1",
     to: "",
   }],
 }, {
   name: "neighbours: the batch of a transform's outage is not cut",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "comes back",
   edits: [{
-    file: "lib/records/flow/stages/next_call.ts",
+    file: "lib/core/flow/stages/next_call.ts",
     from: "recordsMax, fitting)",
     to: "recordsMax, Math.max(fitting, 1e6))",
   }],
 }, {
   name: "neighbours: small batches cannot wait beside stuck ones",
-  job: "lib/records/flow/neighbours",
+  job: "lib/core/flow/neighbours",
   filter: "may still wait",
   edits: [{
-    file: "lib/records/flow/admission/waiting_batches.ts",
+    file: "lib/core/flow/admission/waiting_batches.ts",
     from: "waitingSourceShare = 1 / 8",
     to: "waitingSourceShare = 0",
   }],

@@ -18,7 +18,7 @@ export const ownerMutants: readonly Mutant[] = [
     to: "mode: 0o644",
   }),
   ofOwner("each caller has the default grants", "the grants of the flags", {
-    file: "lib/hosting/stages/grants.ts",
+    file: "lib/router/hosting/stages/grants.ts",
     from: "if (env && dirs && hosts) return",
     to: "if (env || dirs || hosts) return",
   }),
@@ -37,12 +37,12 @@ export const ownerMutants: readonly Mutant[] = [
     to: 'if (need !== "for further routers")',
   }),
   ofOwner("a Raft stream needs no secret", "no Raft stream", {
-    file: "lib/metadata/consensus/peer_runs.ts",
+    file: "lib/core/cluster/consensus/peer_runs.ts",
     from: " && (secretDigest ?? expected) === expected",
     to: "",
   }),
   ofOwner("any caller passes for a new member", "no Raft stream", {
-    file: "lib/router/start_node.ts",
+    file: "lib/router/start/start_node.ts",
     from: "node.metadata.leader !== undefined",
     to: "false",
   }),
@@ -52,17 +52,17 @@ export const ownerMutants: readonly Mutant[] = [
     to: "if (false) {",
   }),
   ofOwner("a sidecar sets a record aside for each caller", "lend no rights", {
-    file: "lib/router/handlers/data_plane_handler.ts",
+    file: "lib/router/handlers/source/data_plane_handler.ts",
     from: "this.#parts.pod?.requireRouter?.(call);",
     to: "",
   }),
   ofOwner("a client sends any file that a server names", "another file", {
-    file: "lib/net/access/owner_file.ts",
+    file: "lib/core/net/access/owner_file.ts",
     from: " || basename(path) !== ownerFileName",
     to: "",
   }),
   ofOwner("a client sends the token to a proxy", "another file", {
-    file: "lib/net/channel.ts",
+    file: "lib/core/net/channel.ts",
     from: "parseAddress(url).target === target",
     to: "true",
   }),
@@ -87,17 +87,17 @@ export const ownerMutants: readonly Mutant[] = [
     to: "",
   }),
   ofFiles("a reference reads the router's files", {
-    file: "lib/hosting/stages/grants.ts",
+    file: "lib/router/hosting/stages/grants.ts",
     from: "if (!routerFileTest(this)(realPath(path))) return;",
     to: "return;",
   }),
   ofFiles("a pattern lists the router's files", {
-    file: "lib/builtin/file/listing.ts",
+    file: "lib/connectors/file/listing.ts",
     from: "if (isRouterFile(realStart + name)) continue;",
     to: "",
   }),
   ofFiles("a record names a file of the router", {
-    file: "lib/connector/files/granted_path.ts",
+    file: "lib/connectors/shared/files/granted_path.ts",
     from: "if (routerFileTest(limits)(real)) {",
     to: "if (false) {",
   }),

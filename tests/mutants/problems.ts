@@ -13,7 +13,7 @@ export const problemMutants: readonly Mutant[] = [{
   name: "problems: a paused pipeline rejects pushes unseen",
   job: "lib/router/dashboard/drawn_days",
   edits: [{
-    file: "lib/records/flow/admission/admission.ts",
+    file: "lib/core/flow/admission/admission.ts",
     from: "if (isUntaken) counters",
     to: "if (false) counters",
   }],
@@ -21,7 +21,7 @@ export const problemMutants: readonly Mutant[] = [{
   name: "problems: a resume counts the records before the pause again",
   job: "lib/router/dashboard/true_states",
   edits: [{
-    file: "lib/records/flow/front/flow.ts",
+    file: "lib/core/flow/front/flow.ts",
     from: "withStoppedStages(this.report(pipelineId), kept)",
     to: "this.report(pipelineId)",
   }],
@@ -29,7 +29,7 @@ export const problemMutants: readonly Mutant[] = [{
   name: "problems: the history stores the whole error",
   job: "lib/router/problems/every_kind",
   edits: [{
-    file: "lib/monitor/problems/usual_causes.ts",
+    file: "lib/core/monitoring/problems/usual_causes.ts",
     from: "[code, ...knownPhrases(detail)]",
     to: "[code, message, ...knownPhrases(detail)]",
   }],
@@ -37,7 +37,7 @@ export const problemMutants: readonly Mutant[] = [{
   name: "problems: a cause that comes and goes hides its effect",
   job: "lib/router/problems/every_kind",
   edits: [{
-    file: "lib/monitor/problems/problem_list.ts",
+    file: "lib/core/monitoring/problems/problem_list.ts",
     from: "entry.opensMs += nowMs - this.#lookedMs",
     to: "entry.opensMs = nowMs + opensAfterMs",
   }],
@@ -45,7 +45,7 @@ export const problemMutants: readonly Mutant[] = [{
   name: "problems: a passed gap hides a failing source",
   job: "lib/router/problems/every_kind",
   edits: [{
-    file: "lib/monitor/problems/problem_list.ts",
+    file: "lib/core/monitoring/problems/problem_list.ts",
     from: "if (stopsNothing) continue;",
     to: "",
   }],
@@ -83,7 +83,7 @@ export const problemMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "problems: a silent process counts as healthy",
-  job: "lib/command/status/problems",
+  job: "lib/cli/commands/status/problems",
   edits: [{
     file: "lib/router/problems/cluster_problems.ts",
     from: "this.#unknown(silent, known)",

@@ -1,11 +1,11 @@
 /** Bugs that show only if a proxy stands before a service. */
 import type { Mutant } from "./mutant.ts";
 
-const replica = "lib/records/replicas/replica.ts";
+const replica = "lib/core/replicas/replica.ts";
 
 export const proxyMutants: readonly Mutant[] = [{
   name: "behind a proxy: a missing route cancels the stated limits",
-  job: "lib/records/replicas/replica",
+  job: "lib/core/replicas/replica",
   filter: "asks for the limits again",
   edits: [{
     file: replica,
@@ -14,12 +14,12 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "behind a proxy: a 404 to the question takes the keys away",
-  job: "lib/records/replicas/replica",
+  job: "lib/core/replicas/replica",
   filter: "keeps the keys",
   edits: [{ file: replica, from: " || isMissingRoute(error)", to: "" }],
 }, {
   name: "behind a proxy: the proxy's statement outlives the missing route",
-  job: "lib/records/replicas/replica",
+  job: "lib/core/replicas/replica",
   filter: "keeps the keys",
   edits: [{
     file: replica,
@@ -28,17 +28,17 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "PENDING counts as an ack",
-  job: "lib/records/flow/pending",
+  job: "lib/core/flow/pending",
   edits: [{
-    file: "lib/records/flow/calls/sink_call.ts",
+    file: "lib/core/flow/calls/sink_call.ts",
     from: "view.status === WriteStatus.Pending",
     to: "false",
   }],
 }, {
   name: "on_unavailable ends the records of a sink that answers PENDING",
-  job: "lib/records/flow/pending",
+  job: "lib/core/flow/pending",
   edits: [{
-    file: "lib/records/flow/failure.ts",
+    file: "lib/core/flow/failure.ts",
     from: "  isSetupFault: true,\n",
     to: "",
   }],
@@ -47,7 +47,7 @@ export const proxyMutants: readonly Mutant[] = [{
   job: "lib/sidecar/passed_calls",
   filter: "each answer of a proxy",
   edits: [{
-    file: "lib/net/runtime/status.ts",
+    file: "lib/core/net/runtime/status.ts",
     from: "metadata.get(proxyErrorHeader).length > 0",
     to: "false",
   }],
@@ -56,7 +56,7 @@ export const proxyMutants: readonly Mutant[] = [{
   job: "lib/sidecar/passed_calls",
   filter: "each answer of a proxy",
   edits: [{
-    file: "lib/net/runtime/status.ts",
+    file: "lib/core/net/runtime/status.ts",
     from: 'metadata.get("content-type").length === 0',
     to: "true",
   }],
@@ -71,10 +71,10 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "behind a proxy: an outage repeats a mail",
-  job: "lib/records/flow/acks/fence",
+  job: "lib/core/flow/acks/fence",
   filter: "surely replaces",
   edits: [{
-    file: "lib/records/flow/stages/fenced_call.ts",
+    file: "lib/core/flow/stages/fenced_call.ts",
     from: 'cause === "gateway" && surelyReplaces(stage)',
     to: 'cause === "gateway"',
   }],
@@ -91,7 +91,7 @@ export const proxyMutants: readonly Mutant[] = [{
   job: "connectors/function/writes",
   filter: "while Linkerd",
   edits: [{
-    file: "lib/connector/http/http_client.ts",
+    file: "lib/connectors/shared/http/http_client.ts",
     from: "proxyError !== null && !isOfGateway",
     to: "false",
   }],
@@ -100,7 +100,7 @@ export const proxyMutants: readonly Mutant[] = [{
   job: "connectors/function/writes",
   filter: "while Linkerd",
   edits: [{
-    file: "lib/function/network_bundle.ts",
+    file: "lib/functions/network_bundle.ts",
     from: "proxyError !== null",
     to: "false",
   }],
@@ -109,13 +109,13 @@ export const proxyMutants: readonly Mutant[] = [{
   job: "connectors/function/writes",
   filter: "can still apply",
   edits: [{
-    file: "lib/function/network_bundle.ts",
+    file: "lib/functions/network_bundle.ts",
     from: "this.#hasPosted || this.hasSockets",
     to: "false",
   }],
 }, {
   name: "behind a proxy: a missing route makes dead letters",
-  job: "lib/records/flow/proxy_answers",
+  job: "lib/core/flow/proxy_answers",
   filter: "has no route",
   edits: [{
     file: "lib/base/blame.ts",
@@ -124,37 +124,37 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "behind a proxy: an outage gets the advice to raise a quota",
-  job: "lib/records/flow/proxy_answers",
+  job: "lib/core/flow/proxy_answers",
   filter: "higher quota",
   edits: [{
-    file: "lib/records/flow/stages/stage_service.ts",
+    file: "lib/core/flow/stages/stage_service.ts",
     from: "this.isUnreached = missedService(error);",
     to: "",
   }],
 }, {
   name: "behind a proxy: a quiet source fails when its connection is closed",
-  job: "lib/records/pull/proxied_pull",
+  job: "lib/core/pull/proxied_pull",
   filter: "closed connection",
   edits: [{
-    file: "lib/records/pull/pull_attempt.ts",
+    file: "lib/core/pull/pull_attempt.ts",
     from: "!isReset(error)",
     to: '!isReset(error) || error.reason !== "proxy"',
   }],
 }, {
   name: "behind a proxy: a missing route ends the watermarks",
-  job: "lib/records/pull/proxied_pull",
+  job: "lib/core/pull/proxied_pull",
   filter: "watermarks",
   edits: [{
-    file: "lib/records/pull/pull_watermarks.ts",
+    file: "lib/core/pull/pull_watermarks.ts",
     from: " && !isMissingRoute(thrown)",
     to: "",
   }],
 }, {
   name: "behind a proxy: a missing route ends the acks",
-  job: "lib/records/pull/pull_acks",
+  job: "lib/core/pull/pull_acks",
   filter: "no route",
   edits: [{
-    file: "lib/records/pull/pull_acks.ts",
+    file: "lib/core/pull/pull_acks.ts",
     from: " || this.#hasAccepted",
     to: "",
   }],

@@ -3,9 +3,9 @@ import type { Mutant } from "./mutant.ts";
 
 const elections: readonly Mutant[] = [{
   name: "raft forgets its vote when it steps down in its term",
-  job: "lib/metadata/raft/traps",
+  job: "lib/core/cluster/raft/traps",
   edits: [{
-    file: "lib/metadata/raft/core.ts",
+    file: "lib/core/cluster/raft/core.ts",
     from: `    if (term !== this.#term) {
       this.#term = term;
       this.#vote = 0;
@@ -16,15 +16,15 @@ const elections: readonly Mutant[] = [{
   name: "raft votes for a candidate whose log is behind",
   job: "raft/scenarios",
   edits: [{
-    file: "lib/metadata/raft/election.ts",
+    file: "lib/core/cluster/raft/election.ts",
     from: "if (!free || !core.log.isUpToDate(candidate)) {",
     to: "if (!free) {",
   }],
 }, {
   name: "raft counts half of the votes as a majority",
-  job: "lib/metadata/raft/quorum",
+  job: "lib/core/cluster/raft/quorum",
   edits: [{
-    file: "lib/metadata/raft/quorum.ts",
+    file: "lib/core/cluster/raft/quorum.ts",
     from: "const needed = (voters.length >> 1) + 1;",
     to: "const needed = (voters.length + 1) >> 1;",
   }],
@@ -32,7 +32,7 @@ const elections: readonly Mutant[] = [{
   name: "raft never gives up a hand-over of its lead",
   job: "raft/scenarios",
   edits: [{
-    file: "lib/metadata/raft/step.ts",
+    file: "lib/core/cluster/raft/step.ts",
     from: "      core.abortTransfer();\n      maybeAutoLeave(core);",
     to: "      maybeAutoLeave(core);",
   }],
@@ -41,7 +41,7 @@ const elections: readonly Mutant[] = [{
   job: "simulation/seeds",
   filter: "sends heartbeats",
   edits: [{
-    file: "lib/metadata/consensus/driver.ts",
+    file: "lib/core/cluster/consensus/driver.ts",
     from: "if (!this.#tickDue) return;",
     to: "if (!this.#tickDue || this.#writing) return;",
   }],
@@ -52,7 +52,7 @@ const durability: readonly Mutant[] = [{
   job: "simulation/seeds",
   filter: "votes once",
   edits: [{
-    file: "lib/metadata/consensus/driver.ts",
+    file: "lib/core/cluster/consensus/driver.ts",
     from:
       "    await store.persist({ hardState, entries, snapshot: manifest });",
     to: `    if (hardState) {
@@ -67,26 +67,26 @@ const durability: readonly Mutant[] = [{
   }],
 }, {
   name: "raft sends its vote before it is durable",
-  job: "lib/metadata/raft/message",
+  job: "lib/core/cluster/raft/message",
   edits: [{
-    file: "lib/metadata/raft/message.ts",
+    file: "lib/core/cluster/raft/message.ts",
     from: 'return message.type === "MsgVote" || answersFromDisk(message.type);',
     to: `return message.type === "MsgVote" ||
     answersFromDisk(message.type) && message.type !== "MsgVoteResp";`,
   }],
 }, {
   name: "raft asks for votes before its own vote is durable",
-  job: "lib/metadata/raft/message",
+  job: "lib/core/cluster/raft/message",
   edits: [{
-    file: "lib/metadata/raft/message.ts",
+    file: "lib/core/cluster/raft/message.ts",
     from: 'return message.type === "MsgVote" || answersFromDisk(message.type);',
     to: "return answersFromDisk(message.type);",
   }],
 }, {
   name: "raft acknowledges entries before they are durable",
-  job: "lib/metadata/raft/message",
+  job: "lib/core/cluster/raft/message",
   edits: [{
-    file: "lib/metadata/raft/message.ts",
+    file: "lib/core/cluster/raft/message.ts",
     from: 'return message.type === "MsgVote" || answersFromDisk(message.type);',
     to: `return message.type === "MsgVote" ||
     answersFromDisk(message.type) && message.type !== "MsgAppResp";`,
@@ -95,20 +95,20 @@ const durability: readonly Mutant[] = [{
   name: "raft counts its own entries before they are durable",
   job: "raft/scenarios",
   edits: [{
-    file: "lib/metadata/raft/proposal.ts",
+    file: "lib/core/cluster/raft/proposal.ts",
     from: '  core.emit("MsgAppResp", core.id).index = log.lastIndex();',
     to: `  core.emit("MsgAppResp", core.id).index = log.lastIndex();
   core.tracker.get(core.id)!.maybeUpdate(log.lastIndex());`,
   }],
 }, {
   name: "raft takes the end of one disk write for that of later entries",
-  job: "lib/metadata/raft/job_queue",
+  job: "lib/core/cluster/raft/job_queue",
   edits: [{
-    file: "lib/metadata/raft/job_queue.ts",
+    file: "lib/core/cluster/raft/job_queue.ts",
     from: "if (last !== undefined && term === core.term) {",
     to: "if (last !== undefined) {",
   }, {
-    file: "lib/metadata/raft/unstable.ts",
+    file: "lib/core/cluster/raft/unstable.ts",
     from:
       "if (index < this.#offset || this.term(index) !== term) return false;",
     to:
@@ -116,25 +116,25 @@ const durability: readonly Mutant[] = [{
   }],
 }, {
   name: "raft stores no vote",
-  job: "lib/metadata/store/kv_store",
+  job: "lib/core/cluster/store/kv_store",
   edits: [{
-    file: "lib/metadata/store/hard_state.ts",
+    file: "lib/core/cluster/store/hard_state.ts",
     from: ".uint64(state.vote)",
     to: ".uint64(0)",
   }],
 }, {
   name: "raft does not wait for the disk at all",
-  job: "lib/metadata/store/kv_store",
+  job: "lib/core/cluster/store/kv_store",
   edits: [{
-    file: "lib/metadata/store/kv_store.ts",
+    file: "lib/core/cluster/store/kv_store.ts",
     from: "    await log.write(job, snapshot);",
     to: "    log.write(job, snapshot).catch(() => {});",
   }],
 }, {
   name: "raft writes to a disk that another process has taken over",
-  job: "lib/metadata/store/open_kv_store",
+  job: "lib/core/cluster/store/open_kv_store",
   edits: [{
-    file: "lib/metadata/store/commit_queue.ts",
+    file: "lib/core/cluster/store/commit_queue.ts",
     from: `    let atomic = this.#kv.atomic().check({
       key: this.#fence,
       versionstamp: this.#stamp,
@@ -143,9 +143,9 @@ const durability: readonly Mutant[] = [{
   }],
 }, {
   name: "raft merges writes without those that later ones replace",
-  job: "lib/metadata/consensus/persist_queue",
+  job: "lib/core/cluster/consensus/persist_queue",
   edits: [{
-    file: "lib/metadata/consensus/persist_queue.ts",
+    file: "lib/core/cluster/consensus/persist_queue.ts",
     from: "      Math.min(entries.length, first.index - entries[0].index),",
     to: "      entries.length,",
   }],
@@ -153,9 +153,9 @@ const durability: readonly Mutant[] = [{
 
 const replication: readonly Mutant[] = [{
   name: "raft commits entries of earlier terms by counting",
-  job: "lib/metadata/raft/log",
+  job: "lib/core/cluster/raft/log",
   edits: [{
-    file: "lib/metadata/raft/log.ts",
+    file: "lib/core/cluster/raft/log.ts",
     from:
       "if (index <= this.#committed || this.term(index) !== term) return false;",
     to:
@@ -163,9 +163,9 @@ const replication: readonly Mutant[] = [{
   }],
 }, {
   name: "raft lets a late append cut the log",
-  job: "lib/metadata/raft/log",
+  job: "lib/core/cluster/raft/log",
   edits: [{
-    file: "lib/metadata/raft/log.ts",
+    file: "lib/core/cluster/raft/log.ts",
     from: `    const at = entries.findIndex(({ index, term }) =>
       !this.matches(index, term)
     );`,
@@ -176,23 +176,23 @@ const replication: readonly Mutant[] = [{
   name: "raft sends a commit index to nodes that may not have its entry",
   job: "raft/scenarios",
   edits: [{
-    file: "lib/metadata/raft/replication.ts",
+    file: "lib/core/cluster/raft/replication.ts",
     from: "Math.min(progress.match, core.log.committed)",
     to: "core.log.committed",
   }],
 }, {
   name: "raft counts half of an even membership as a majority",
-  job: "lib/metadata/raft/quorum",
+  job: "lib/core/cluster/raft/quorum",
   edits: [{
-    file: "lib/metadata/raft/quorum.ts",
+    file: "lib/core/cluster/raft/quorum.ts",
     from: "sorted[count - (count >> 1) - 1]!",
     to: "sorted[count >> 1]!",
   }],
 }, {
   name: "raft never opens a full window again",
-  job: "lib/metadata/raft/inflights",
+  job: "lib/core/cluster/raft/inflights",
   edits: [{
-    file: "lib/metadata/raft/inflights.ts",
+    file: "lib/core/cluster/raft/inflights.ts",
     from: "while (this.#count > 0 && this.#indexes[this.#start]! <= index) {",
     to: "while (this.#count > 0 && index < 0) {",
   }],
@@ -200,7 +200,7 @@ const replication: readonly Mutant[] = [{
   name: "raft waits forever for the answer to a lost probe",
   job: "raft/scenarios",
   edits: [{
-    file: "lib/metadata/raft/leader.ts",
+    file: "lib/core/cluster/raft/leader.ts",
     from: "  progress.resume();\n  if (progress.match",
     to: "  if (progress.match",
   }],
@@ -210,7 +210,7 @@ const memberships: readonly Mutant[] = [{
   name: "raft accepts a second membership change while one is pending",
   job: "raft/scenarios",
   edits: [{
-    file: "lib/metadata/raft/proposal.ts",
+    file: "lib/core/cluster/raft/proposal.ts",
     from:
       "if (change === undefined || pendingConfIndex > core.log.applied) return false;",
     to: "if (change === undefined) return false;",
@@ -218,9 +218,9 @@ const memberships: readonly Mutant[] = [{
 }, {
   name:
     "raft accepts a membership change before an entry of its term is committed",
-  job: "lib/metadata/raft/traps",
+  job: "lib/core/cluster/raft/traps",
   edits: [{
-    file: "lib/metadata/raft/core.ts",
+    file: "lib/core/cluster/raft/core.ts",
     from: "this.pendingConfIndex = this.log.lastIndex();",
     to: "this.pendingConfIndex = 0;",
   }],
@@ -229,33 +229,33 @@ const memberships: readonly Mutant[] = [{
   job: "simulation/seeds",
   filter: "compacted log",
   edits: [{
-    file: "lib/metadata/consensus/applier.ts",
+    file: "lib/core/cluster/consensus/applier.ts",
     from: "{ index, term: view.term(index), confState: this.#confState }",
     to:
       "{ index, term: view.term(index), confState: view.initialState().confState }",
   }],
 }, {
   name: "raft counts learners as voters",
-  job: "lib/metadata/raft/tracker",
+  job: "lib/core/cluster/raft/tracker",
   edits: [{
-    file: "lib/metadata/raft/tracker.ts",
+    file: "lib/core/cluster/raft/tracker.ts",
     from: "    return jointCommitted(voters, votersOutgoing, reached);",
     to:
       "    return jointCommitted([...voters, ...this.#membership.learners], votersOutgoing, reached);",
   }],
 }, {
   name: "raft commits with one half of a joint membership",
-  job: "lib/metadata/raft/quorum",
+  job: "lib/core/cluster/raft/quorum",
   edits: [{
-    file: "lib/metadata/raft/quorum.ts",
+    file: "lib/core/cluster/raft/quorum.ts",
     from: "    : Math.min(index, majorityCommitted(outgoing, reached));",
     to: "    : index;",
   }],
 }, {
   name: "raft refuses a leader that joined while it was away",
-  job: "lib/metadata/consensus/raft_peer",
+  job: "lib/core/cluster/consensus/raft_peer",
   edits: [{
-    file: "lib/metadata/consensus/raft_peer.ts",
+    file: "lib/core/cluster/consensus/raft_peer.ts",
     from: "memberAt > this.#driver.applied;",
     to: "false;",
   }],
@@ -263,44 +263,44 @@ const memberships: readonly Mutant[] = [{
 
 const reads: readonly Mutant[] = [{
   name: "raft answers reads before an entry of its term is committed",
-  job: "lib/metadata/raft/traps",
+  job: "lib/core/cluster/raft/traps",
   edits: [{
-    file: "lib/metadata/raft/leader.ts",
+    file: "lib/core/cluster/raft/leader.ts",
     from: "if (committedInTerm(core)) {",
     to: "if (core.term > 0) {",
   }],
 }, {
   name: "raft answers reads without checking that it still leads",
-  job: "lib/metadata/raft/leader",
+  job: "lib/core/cluster/raft/leader",
   edits: [{
-    file: "lib/metadata/raft/leader.ts",
+    file: "lib/core/cluster/raft/leader.ts",
     from: "id === core.id ? Infinity : reads.answeredBy(id)",
     to: "Infinity",
   }],
 }, {
   name:
     "raft takes the answer to a cancelled read check for one to the next check",
-  job: "lib/metadata/consensus/reads",
+  job: "lib/core/cluster/consensus/reads",
   edits: [{
-    file: "lib/metadata/consensus/reads.ts",
+    file: "lib/core/cluster/consensus/reads.ts",
     from:
       "if (asked === undefined || !sameBytes(context, asked.context)) return;",
     to: "if (asked === undefined) return;",
   }],
 }, {
   name: "raft lets a read join an earlier read check",
-  job: "lib/metadata/consensus/reads",
+  job: "lib/core/cluster/consensus/reads",
   edits: [{
-    file: "lib/metadata/consensus/reads.ts",
+    file: "lib/core/cluster/consensus/reads.ts",
     from: "  add(reader: Reader): void {\n    this.#waiting.push(reader);",
     to: `  add(reader: Reader): void {
     ((this.#asked?.readers ?? this.#waiting) as Reader[]).push(reader);`,
   }],
 }, {
   name: "raft answers a read before its index is applied",
-  job: "lib/metadata/consensus/reads",
+  job: "lib/core/cluster/consensus/reads",
   edits: [{
-    file: "lib/metadata/consensus/reads.ts",
+    file: "lib/core/cluster/consensus/reads.ts",
     from:
       "this.#confirmed[0] !== undefined && this.#confirmed[0].index <= index",
     to: "this.#confirmed[0] !== undefined",
@@ -309,25 +309,25 @@ const reads: readonly Mutant[] = [{
 
 const state: readonly Mutant[] = [{
   name: "raft applies a repeated request twice",
-  job: "lib/metadata/consensus/replicated",
+  job: "lib/core/cluster/consensus/replicated",
   edits: [{
-    file: "lib/metadata/consensus/replicated.ts",
+    file: "lib/core/cluster/consensus/replicated.ts",
     from: "if (known !== undefined) {",
     to: "if (known !== undefined && entry.index < 0) {",
   }],
 }, {
   name: "raft leaves the applied requests out of its snapshots",
-  job: "lib/metadata/consensus/replicated",
+  job: "lib/core/cluster/consensus/replicated",
   edits: [{
-    file: "lib/metadata/consensus/replicated.ts",
+    file: "lib/core/cluster/consensus/replicated.ts",
     from: "requests: this.#requests.entries(),",
     to: "requests: [],",
   }],
 }, {
   name: "raft leaves its time out of its snapshots",
-  job: "lib/metadata/consensus/replicated",
+  job: "lib/core/cluster/consensus/replicated",
   edits: [{
-    file: "lib/metadata/consensus/replicated.ts",
+    file: "lib/core/cluster/consensus/replicated.ts",
     from: "      atMs: this.#atMs,\n      level",
     to: "      atMs: 0,\n      level",
   }],
@@ -336,7 +336,7 @@ const state: readonly Mutant[] = [{
   job: "simulation/seeds",
   filter: "installed snapshot",
   edits: [{
-    file: "lib/metadata/consensus/driver.ts",
+    file: "lib/core/cluster/consensus/driver.ts",
     from: "      install();\n",
     to: "",
   }],

@@ -1,7 +1,7 @@
 /** Bugs in the rate of a stage, and in a lookup's blame of a record. */
 import type { Mutant } from "./mutant.ts";
 
-const rate = "lib/records/rate";
+const rate = "lib/core/rate";
 
 export const rateMutants: readonly Mutant[] = [{
   name: "rate: each process takes the whole rate",
@@ -29,9 +29,9 @@ export const rateMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a lookup of the kit blames records despite blamesRecords: false",
-  job: "lib/kit/serve_lookup",
+  job: "lib/sdk/serve_lookup",
   edits: [{
-    file: "lib/kit/serve_lookup.ts",
+    file: "lib/sdk/serve_lookup.ts",
     from: "...mayBlame && ",
     to: "...",
   }],

@@ -13,17 +13,17 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a partition keeps the session of its ended producer",
-  job: "lib/records/flow/many_partitions",
+  job: "lib/core/flow/many_partitions",
   edits: [{
-    file: "lib/records/flow/admission/session_link.ts",
+    file: "lib/core/flow/admission/session_link.ts",
     from: "this.#session = undefined;",
     to: "",
   }],
 }, {
   name: "a record that uses expired credit is rejected",
-  job: "lib/records/flow/credit",
+  job: "lib/core/flow/credit",
   edits: [{
-    file: "lib/records/flow/admission/credits.ts",
+    file: "lib/core/flow/admission/credits.ts",
     from: "this.#expired += left;",
     to: "",
   }],
@@ -32,7 +32,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/kit_flush",
   filter: "a router acks only",
   edits: [{
-    file: "lib/kit/sink_service.ts",
+    file: "lib/sdk/sink_service.ts",
     from: "abortable(flush(), signal)",
     to: "Promise.resolve()",
   }],
@@ -41,7 +41,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/kit_flush",
   filter: "the other callers",
   edits: [{
-    file: "lib/kit/sink_flush.ts",
+    file: "lib/sdk/sink_flush.ts",
     from: "() => this.#flushSince(since)",
     to: "() => this.#flushSince(this.#lastFailure)",
   }],
@@ -50,7 +50,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/kit_flush",
   filter: "needed no ack",
   edits: [{
-    file: "lib/kit/sink_flush.ts",
+    file: "lib/sdk/sink_flush.ts",
     from: "if (this.#holdsRecords) await this.begin();",
     to: "",
   }],
@@ -59,7 +59,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "clients/forwarded_records",
   filter: "an empty payload",
   edits: [{
-    file: "lib/data/plain_views.ts",
+    file: "lib/core/records/plain_views.ts",
     from: "given.payload?.subarray()",
     to: "given.payload",
   }],
@@ -68,7 +68,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "clients/record_copies",
   filter: "keeps its change in a",
   edits: [{
-    file: "lib/data/payload_views.ts",
+    file: "lib/core/records/payload_views.ts",
     from: 'return age === "late";',
     to: "return false;",
   }],
@@ -77,7 +77,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/same_result",
   filter: "give their results",
   edits: [{
-    file: "lib/data/output_rules.ts",
+    file: "lib/core/records/output_rules.ts",
     from: "fault !== undefined",
     to: "false",
   }],
@@ -86,7 +86,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "clients/record_copies",
   filter: "keeps its change in a",
   edits: [{
-    file: "lib/data/payload_views.ts",
+    file: "lib/core/records/payload_views.ts",
     from: "mark !== 0 || hasCopiedParts(output, this)",
     to: "false",
   }],
@@ -95,7 +95,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "clients/record_copies",
   filter: "to a client",
   edits: [{
-    file: "lib/data/plain_views.ts",
+    file: "lib/core/records/plain_views.ts",
     from: "markOf(record.payload) > 0",
     to: "false",
   }],
@@ -104,7 +104,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/redis/source",
   filter: "reset to a time",
   edits: [{
-    file: "lib/builtin/redis/find_time.ts",
+    file: "lib/connectors/redis/find_time.ts",
     from: "added - later",
     to: "undefined",
   }],
@@ -113,25 +113,25 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/nats/gaps",
   filter: "reset to a time",
   edits: [{
-    file: "lib/builtin/nats/find_time.ts",
+    file: "lib/connectors/nats/find_time.ts",
     from: "hasHoles ? state.last_seq : 0",
     to: "0",
   }],
 }, {
   name: "reset to a time moves a source before it is committed",
-  job: "lib/hosting/stages/start_cursors",
+  job: "lib/router/hosting/stages/start_cursors",
   filter: "start cursor",
   edits: [{
-    file: "lib/hosting/stages/start_cursors.ts",
+    file: "lib/router/hosting/stages/start_cursors.ts",
     from: "start.present :",
     to: "start.next :",
   }],
 }, {
   name: "reset to a time lets a starting read repeat all",
-  job: "lib/connector/cursor/reset_race",
+  job: "lib/sdk/cursors/reset_race",
   filter: "while it starts",
   edits: [{
-    file: "lib/connector/cursor/cursor_read.ts",
+    file: "lib/sdk/cursors/cursor_read.ts",
     from: "latest?.epoch !== before?.epoch",
     to: "false",
   }],
@@ -140,58 +140,58 @@ export const recordMutants: readonly Mutant[] = [{
   job: "clients/forwarded_records",
   filter: "a copy of another input",
   edits: [{
-    file: "lib/data/plain_views.ts",
+    file: "lib/core/records/plain_views.ts",
     from: "batch && inputOf(output, origin, batch) || ",
     to: "",
   }],
 }, {
   name: "copy replaces the folder that has its input",
-  job: "lib/command/copy/copy_pipeline",
+  job: "lib/cli/commands/copy/copy_pipeline",
   edits: [{
-    file: "lib/command/copy/copy_pipeline.ts",
+    file: "lib/cli/commands/copy/copy_pipeline.ts",
     from: " || from.startsWith(`${to}/`)",
     to: "",
   }],
 }, {
   name: "flow acknowledges a record when the first of its sinks has it",
-  job: "lib/records/flow/acks/ack_tracker",
+  job: "lib/core/flow/acks/ack_tracker",
   edits: [{
-    file: "lib/records/flow/acks/ack_tracker.ts",
+    file: "lib/core/flow/acks/ack_tracker.ts",
     from: "this.#branches[slot] !== 1 || ",
     to: "",
   }],
 }, {
   name: "reused buffers: a lookup's next call overwrites its outputs",
-  job: "lib/records/flow/reused_buffers",
+  job: "lib/core/flow/reused_buffers",
   edits: [{
-    file: "lib/data/record_rewriter.ts",
+    file: "lib/core/records/record_rewriter.ts",
     from: "return copy;",
     to: "return this.#out.written;",
   }],
 }, {
   name: "reused buffers: the next answer overwrites a cached one",
-  job: "lib/records/flow/reused_buffers",
+  job: "lib/core/flow/reused_buffers",
   edits: [{
-    file: "lib/records/flow/calls/lookup_cache.ts",
+    file: "lib/core/flow/calls/lookup_cache.ts",
     from: "new Uint8Array(answer)",
     to: "answer",
   }],
 }, {
   name: "flow reopens a cached record when the rest of its lookup fails",
-  job: "lib/records/flow/lookups",
+  job: "lib/core/flow/lookups",
   filter: "from the cache once",
   edits: [{
-    file: "lib/records/flow/stages/record_retries.ts",
+    file: "lib/core/flow/stages/record_retries.ts",
     from:
       "calls.dropFromNext((at) => batch.statuses[at] === RecordStatus.Done);",
     to: "",
   }],
 }, {
   name: "flow accepts a batch in the middle of a pipeline's update",
-  job: "lib/records/flow/pipeline_versions",
+  job: "lib/core/flow/pipeline_versions",
   filter: "finds room during the update",
   edits: [{
-    file: "lib/records/flow/front/flow.ts",
+    file: "lib/core/flow/front/flow.ts",
     from: "this.#flushAcks(() => this.#pipelines.set(pipeline));",
     to: "this.#pipelines.set(pipeline);",
   }],
@@ -227,7 +227,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers",
   filter: "hides no record",
   edits: [{
-    file: "lib/records/flow/admission/admission.ts",
+    file: "lib/core/flow/admission/admission.ts",
     from: "sequence < window.ownFrom",
     to: "false",
   }],
@@ -242,7 +242,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "keys: the router replaces the key of a record",
-  job: "lib/data/record_rewriter",
+  job: "lib/core/records/record_rewriter",
   filter: "hasBareIds",
   edits: [{
     file: "proto/usual_records.ts",
@@ -254,7 +254,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers",
   filter: "only the same record",
   edits: [{
-    file: "lib/records/flow/admission/source_session.ts",
+    file: "lib/core/flow/admission/source_session.ts",
     from: "isPushed && !replays",
     to: "false",
   }],
@@ -263,7 +263,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers",
   filter: "as a dead letter",
   edits: [{
-    file: "lib/records/flow/admission/stage_entry.ts",
+    file: "lib/core/flow/admission/stage_entry.ts",
     from: "batch.checksums = entry.checksums;",
     to: "",
   }],
@@ -272,7 +272,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers",
   filter: "a consumer behind",
   edits: [{
-    file: "lib/records/flow/calls/relay_call.ts",
+    file: "lib/core/flow/calls/relay_call.ts",
     from: "if (!lacksKeys) return undefined;",
     to: "return undefined;",
   }],
@@ -290,7 +290,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers",
   filter: "says so",
   edits: [{
-    file: "lib/records/flow/acks/record_acks.ts",
+    file: "lib/core/flow/acks/record_acks.ts",
     from: "if (isFlagged)",
     to: "if (false)",
   }],
@@ -299,7 +299,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers",
   filter: "several producers",
   edits: [{
-    file: "lib/records/flow/acks/offset_committer.ts",
+    file: "lib/core/flow/acks/offset_committer.ts",
     from: "if (window.isFresh)",
     to: "if (false)",
   }],
@@ -308,7 +308,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers",
   filter: "out of order",
   edits: [{
-    file: "lib/records/flow/admission/admission.ts",
+    file: "lib/core/flow/admission/admission.ts",
     from: "return !areFreshInOrder;",
     to: "return false;",
   }],
@@ -322,35 +322,35 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "flow keeps a batch that arrives after the end of its stream",
-  job: "lib/records/flow/flow",
+  job: "lib/core/flow/flow",
   filter: "after its stream's end",
   edits: [{
-    file: "lib/records/flow/admission/source_session.ts",
+    file: "lib/core/flow/admission/source_session.ts",
     from:
       "if (this.closed) context.ports.release(bytes);\n    return !this.closed;",
     to: "return true;",
   }],
 }, {
   name: "flow gives differing results to records with equal ids in order",
-  job: "lib/records/flow/calls/equal_ids",
+  job: "lib/core/flow/calls/equal_ids",
   edits: [{
-    file: "lib/records/flow/calls/result_pairs.ts",
+    file: "lib/core/flow/calls/result_pairs.ts",
     from: "new Set(results.map(outcomeOf)).size > 1",
     to: "false",
   }],
 }, {
   name: "flow repeats an unclear record behind newer ones of its key",
-  job: "lib/records/flow/calls/equal_ids",
+  job: "lib/core/flow/calls/equal_ids",
   edits: [{
-    file: "lib/records/flow/calls/sink_call.ts",
+    file: "lib/core/flow/calls/sink_call.ts",
     from: "if (batch.wasUnclear) this.#repeatSuccessors();",
     to: "",
   }],
 }, {
   name: "flow settles the records of a batch that a sink has rolled back",
-  job: "lib/records/flow/calls/equal_ids",
+  job: "lib/core/flow/calls/equal_ids",
   edits: [{
-    file: "lib/records/flow/calls/sink_call.ts",
+    file: "lib/core/flow/calls/sink_call.ts",
     from: "view.status !== WriteStatus.Failed",
     to: "true",
   }],
@@ -364,54 +364,54 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "flow does not repeat a failed commit of offsets",
-  job: "lib/records/flow/offsets",
+  job: "lib/core/flow/offsets",
   edits: [{
-    file: "lib/records/flow/acks/offset_committer.ts",
+    file: "lib/core/flow/acks/offset_committer.ts",
     from: "if (committed || window.raised) continue;",
     to: "continue;",
   }],
 }, {
   name: "flow settles dead letters that the store had no room for",
-  job: "lib/records/flow/letters",
+  job: "lib/core/flow/letters",
   edits: [{
-    file: "lib/records/flow/stages/dead_letter_queue.ts",
+    file: "lib/core/flow/stages/dead_letter_queue.ts",
     from: "this.#stored(queue, stored)",
     to: "this.#stored(queue, batch.length)",
   }],
 }, {
   // Undoes a fix of aaa96ab6.
   name: "dedupe remembers the key of a dropped record",
-  job: "lib/records/flow/dedupe",
+  job: "lib/core/flow/dedupe",
   filter: "dropped in an outage",
   edits: [{
-    file: "lib/records/flow/stages/batch_outcomes.ts",
+    file: "lib/core/flow/stages/batch_outcomes.ts",
     from:
       "if (dropped.length > 0) noteMissed(this.#stage, batch.slotsOf(dropped));",
     to: "",
   }],
 }, {
   name: "cursor passes the unsettled records of a batch",
-  job: "lib/connector/cursor/cursor_ledger",
+  job: "lib/sdk/cursors/cursor_ledger",
   edits: [{
-    file: "lib/connector/cursor/cursor_ledger.ts",
+    file: "lib/sdk/cursors/cursor_ledger.ts",
     from: "Math.min(to, this.#oldest) - from - 1",
     to: "to - from - 1",
   }],
 }, {
   // Undoes a fix of 2dbfb2d1.
   name: "cursor goes back when a partition moves",
-  job: "lib/kit/cursor_pulls",
+  job: "lib/sdk/cursor_pulls",
   filter: "does not set back",
   edits: [{
-    file: "lib/connector/cursor/cursor_read.ts",
+    file: "lib/sdk/cursors/cursor_read.ts",
     from: "latest?.cursor !== before?.cursor ||",
     to: "",
   }],
 }, {
   name: "source passes a gap that nobody has accepted",
-  job: "lib/hosting/worker/gap_gate",
+  job: "lib/router/hosting/worker/gap_gate",
   edits: [{
-    file: "lib/hosting/worker/gap_gate.ts",
+    file: "lib/router/hosting/worker/gap_gate.ts",
     from: "    hadGap = await gaps.pass(partition, signal);\n  }",
     to: "  }",
   }],
@@ -420,16 +420,16 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/buffer/drivers",
   filter: "buffer splits at max_payload",
   edits: [{
-    file: "lib/connector/buffer/write.ts",
+    file: "lib/connectors/shared/buffer/write.ts",
     from: "this.#refusals.concat(rest.map((i) => failureAt(i)))",
     to: "this.#refusals",
   }],
 }, {
   name: "a frame from NATS shares the memory of the next read",
-  job: "lib/builtin/nats/frames",
+  job: "lib/connectors/nats/frames",
   filter: "Frames keeps each operation whole",
   edits: [{
-    file: "lib/builtin/nats/frames.ts",
+    file: "lib/connectors/nats/frames.ts",
     from: "bytes.slice(at) : none",
     to: "bytes.subarray(at) : none",
   }],
@@ -490,7 +490,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/replace/once",
   filter: "only by all of its input",
   edits: [{
-    file: "lib/once/replaced_tables.ts",
+    file: "lib/router/once/replaced_tables.ts",
     from: "!empty && written > 0)",
     to: "written > 0)",
   }],
@@ -499,7 +499,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/replace/tables",
   filter: "replace in ",
   edits: [{
-    file: "lib/sql/column_types.ts",
+    file: "lib/connectors/shared/sql/column_types.ts",
     from: "usual ? this.#kept(usual, fresh) : fresh",
     to: "fresh",
   }],
@@ -508,7 +508,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/replace/tables",
   filter: "replace in ",
   edits: [{
-    file: "lib/builtin/sqlite/replace/tables.ts",
+    file: "lib/connectors/sqlite/replace/tables.ts",
     from: "chosen && infersTypes",
     to: "chosen && !infersTypes",
   }],
@@ -516,7 +516,7 @@ export const recordMutants: readonly Mutant[] = [{
   name: "two paths bring a producer's key to one service",
   job: "integration/shared_keys",
   edits: [{
-    file: "lib/plan/producer_keys.ts",
+    file: "lib/pipelines/plan/producer_keys.ts",
     from: "paths.meet(forks, at, overlapping.map((it) => it.at))",
     to: "false",
   }],
@@ -524,7 +524,7 @@ export const recordMutants: readonly Mutant[] = [{
   name: "two pipelines bring a producer's key to one service",
   job: "integration/shared_keys",
   edits: [{
-    file: "lib/plan/shared_uses.ts",
+    file: "lib/pipelines/plan/shared_uses.ts",
     from: "...producerKeyNames(plan), ",
     to: "",
   }],
@@ -532,7 +532,7 @@ export const recordMutants: readonly Mutant[] = [{
   name: "two paths bring a producer's key to a pulled sink",
   job: "integration/shared_keys",
   edits: [{
-    file: "lib/plan/producer_keys.ts",
+    file: "lib/pipelines/plan/producer_keys.ts",
     from: "if (isPulled(config))",
     to: "if (false)",
   }],
@@ -540,7 +540,7 @@ export const recordMutants: readonly Mutant[] = [{
   name: "a path behind a condition brings a producer's key again",
   job: "integration/shared_keys",
   edits: [{
-    file: "lib/plan/forks.ts",
+    file: "lib/pipelines/plan/forks.ts",
     from: "Map.groupBy(edges, ",
     to: "Map.groupBy(edges.filter((it) => !it.condition), ",
   }],
@@ -549,7 +549,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/shared_keys",
   filter: "states nothing",
   edits: [{
-    file: "lib/records/flow/calls/sink_call.ts",
+    file: "lib/core/flow/calls/sink_call.ts",
     from: "this.#mayShareKeys() ||",
     to: "needsKeys && this.#mayShareKeys() ||",
   }],
@@ -558,15 +558,15 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/shared_keys",
   filter: "a stored sink",
   edits: [{
-    file: "lib/plan/key_collisions.ts",
+    file: "lib/pipelines/plan/key_collisions.ts",
     from: "acceptedIds.has(id)",
     to: "before",
   }],
 }, {
   name: "webhooks with different paths are refused for their keys",
-  job: "lib/plan/key_collisions",
+  job: "lib/pipelines/plan/key_collisions",
   edits: [{
-    file: "lib/builtin/http/definition.ts",
+    file: "lib/connectors/http/definition.ts",
     from: "keySalt: options.path,",
     to: "",
   }],
@@ -574,7 +574,7 @@ export const recordMutants: readonly Mutant[] = [{
   name: "a producer's key changes at a stored stage",
   job: "integration/shared_keys",
   edits: [{
-    file: "lib/plan/key_collisions.ts",
+    file: "lib/pipelines/plan/key_collisions.ts",
     from: ".difference(storedIds)",
     to: "",
   }],
@@ -582,15 +582,15 @@ export const recordMutants: readonly Mutant[] = [{
   name: "the successor of a pruned pipeline is refused for its keys",
   job: "integration/shared_keys",
   edits: [{
-    file: "lib/plan/shared_uses.ts",
+    file: "lib/pipelines/plan/shared_uses.ts",
     from: "[pipelines.get(id), ...replaced]",
     to: "[pipelines.get(id)]",
   }],
 }, {
   name: "reused buffers: a TLS connection ends before its last frames",
-  job: "lib/net/http2/joined_writes",
+  job: "lib/core/net/http2/joined_writes",
   edits: [{
-    file: "lib/net/http2/socket_writer.ts",
+    file: "lib/core/net/http2/socket_writer.ts",
     from: "this.#write();\n    this.#joined.flush();",
     to: "this.#write();",
   }],
@@ -599,7 +599,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/router/event_intake",
   filter: "reused",
   edits: [{
-    file: "lib/router/events/event_batch.ts",
+    file: "lib/router/handlers/source/events/event_batch.ts",
     from: "copyOf(records.written)",
     to: "records.written",
   }],

@@ -2,9 +2,9 @@
 import type { Mutant } from "./mutant.ts";
 
 const remains = "lib/router/recovery/remains.ts";
-const gate = "lib/metadata/consensus/peer_gate.ts";
+const gate = "lib/core/cluster/consensus/peer_gate.ts";
 const ofStore = "lib/router/recovery/remains";
-const ofGate = "lib/metadata/consensus/peer_gate";
+const ofGate = "lib/core/cluster/consensus/peer_gate";
 
 function mutant(
   name: string,
@@ -36,12 +36,12 @@ export const recoveryMutants: readonly Mutant[] = [
     "nodeId]",
   ]),
   mutant("keeps the id of the lost cluster on the disk", ofStore, [
-    "lib/metadata/store/kv_log.ts",
+    "lib/core/cluster/store/kv_log.ts",
     "if (identity) this.batch.set(identityKey, identity);",
     "",
   ]),
   mutant("forgets the dead letters of the lost members", ofStore, [
-    "lib/router/letters/letter_reports.ts",
+    "lib/router/dead_letters/letter_reports.ts",
     "=== foundingId(clusterId)",
     "=== clusterId",
   ]),

@@ -6,7 +6,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/sql/refusals",
   filter: "postgres blames a row",
   edits: [{
-    file: "lib/builtin/postgres/value_errors.ts",
+    file: "lib/connectors/postgres/value_errors.ts",
     from: "isRaised(error) && !serverClasses.test(code)",
     to: "false",
   }],
@@ -15,15 +15,15 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/sql/refusals",
   filter: "postgres blames a row",
   edits: [{
-    file: "lib/builtin/postgres/value_errors.ts",
+    file: "lib/connectors/postgres/value_errors.ts",
     from: "code === exhaustedSequence || ",
     to: "",
   }],
 }, {
   name: "refusals: postgres blames rows for a wraparound",
-  job: "lib/builtin/postgres/value_errors",
+  job: "lib/connectors/postgres/value_errors",
   edits: [{
-    file: "lib/builtin/postgres/value_errors.ts",
+    file: "lib/connectors/postgres/value_errors.ts",
     from: " || capacityFiles.test(file)",
     to: "",
   }],
@@ -32,7 +32,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/sql/refusals",
   filter: "by the number",
   edits: [{
-    file: "lib/builtin/mysql/faults.ts",
+    file: "lib/connectors/mysql/faults.ts",
     from: "2[023]|4[45]",
     to: "2[0-3]|4[45]",
   }],
@@ -41,7 +41,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/sql/refusals",
   filter: "by the number",
   edits: [{
-    file: "lib/builtin/mysql/faults.ts",
+    file: "lib/connectors/mysql/faults.ts",
     from: "!serverStates.test(sqlState)",
     to: "false",
   }],
@@ -50,7 +50,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/sql/refusals",
   filter: "totals are kept",
   edits: [{
-    file: "lib/builtin/sqlite/database.ts",
+    file: "lib/connectors/sqlite/database.ts",
     from: "    this.prepared(sql);\n    return rowRefusal",
     to: "    return rowRefusal",
   }],
@@ -59,7 +59,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/sql/refusals",
   filter: "clickhouse",
   edits: [{
-    file: "lib/builtin/clickhouse/server.ts",
+    file: "lib/connectors/clickhouse/server.ts",
     from: "isEmptyText || ",
     to: "",
   }],
@@ -68,7 +68,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/elasticsearch/mock_server",
   filter: "missing routing",
   edits: [{
-    file: "lib/builtin/elasticsearch/bulk_answer.ts",
+    file: "lib/connectors/elasticsearch/bulk_answer.ts",
     from: "routing_missing|",
     to: "",
   }],
@@ -77,7 +77,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/redis/redis",
   filter: "above a limit",
   edits: [{
-    file: "lib/builtin/redis/sink.ts",
+    file: "lib/connectors/redis/sink.ts",
     from: "if (exceeded) {",
     to: "if (exceeded && false) {",
   }],
@@ -86,7 +86,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "connectors/hosting/local_placeholders",
   filter: "does not fit",
   edits: [{
-    file: "lib/connector/names/target_writer.ts",
+    file: "lib/connectors/shared/placeholders/target_writer.ts",
     from: "error instanceof WrongTarget",
     to: "error instanceof Error",
   }],
@@ -95,7 +95,7 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "integration/bad_outputs",
   filter: "a transform of the kit refuses one record",
   edits: [{
-    file: "lib/kit/serve_transform.ts",
+    file: "lib/sdk/serve_transform.ts",
     from: "invalidOutput(error, output)",
     to: "error",
   }],
@@ -113,16 +113,16 @@ export const refusalMutants: readonly Mutant[] = [{
   job: "integration/bad_outputs",
   filter: "a writeBatch refuses one record",
   edits: [{
-    file: "lib/kit/call_errors.ts",
+    file: "lib/sdk/call_errors.ts",
     from: "acceptsNotTried && blamesRecord(error)",
     to: "!(error instanceof ConveyorError) && blamesRecord(error)",
   }],
 }, {
   name: "refusals: check-service passes a service that retries a bad record",
-  job: "lib/command/services/check_service",
+  job: "lib/cli/commands/services/check_service",
   filter: "planted mistake",
   edits: [{
-    file: "lib/command/services/answer_verdicts.ts",
+    file: "lib/cli/commands/services/answer_verdicts.ts",
     from: "return result.isBad",
     to: "return true",
   }],

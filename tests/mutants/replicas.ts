@@ -1,13 +1,13 @@
 /** Bugs in the lanes that follow replicas, and in sources with an address. */
 import type { Mutant } from "./mutant.ts";
 
-const lanes = "lib/records/flow/stages/lanes";
+const lanes = "lib/core/flow/stages/lanes";
 
 export const replicaMutants: readonly Mutant[] = [{
   name: "sidecars get the pods from before a snapshot",
   job: "lib/router/service_views",
   edits: [{
-    file: "lib/metadata/state/state.ts",
+    file: "lib/core/cluster/state/state.ts",
     from: "this.#pods = new PodLists(tables);",
     to: "",
   }],
@@ -15,7 +15,7 @@ export const replicaMutants: readonly Mutant[] = [{
   name: "stages are placed at a sidecar that has left",
   job: "lib/router/service_views",
   edits: [{
-    file: "lib/metadata/state/sidecars.ts",
+    file: "lib/core/cluster/state/sidecars.ts",
     from: "sidecarId);\n      this.#hosts.delete(serviceName);",
     to: "sidecarId);",
   }],
@@ -32,7 +32,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/pod_replicas",
   filter: "another pod helps",
   edits: [{
-    file: "lib/records/flow/stages/dispatcher.ts",
+    file: "lib/core/flow/stages/dispatcher.ts",
     from: "mayOverflow(this.#stage.settings)",
     to: "false",
   }],
@@ -64,9 +64,9 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a stage that waits for room is named as the limit of its pipeline",
-  job: "lib/records/flow/limit/limiting_stages",
+  job: "lib/core/flow/limit/limiting_stages",
   edits: [{
-    file: "lib/records/flow/limit/limiting_stages.ts",
+    file: "lib/core/flow/limit/limiting_stages.ts",
     from: "full.length > 0 || ",
     to: "",
   }],
@@ -74,7 +74,7 @@ export const replicaMutants: readonly Mutant[] = [{
   name: "lanes forward records without a key out of turn",
   job: lanes,
   edits: [{
-    file: "lib/records/flow/stages/lane.ts",
+    file: "lib/core/flow/stages/lane.ts",
     from: "this.working--;",
     to: "this.working--; run.batch.forwardFinished(this.#forward);",
   }],
@@ -83,7 +83,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   filter: "batches in flight give the order",
   edits: [{
-    file: "lib/records/flow/stages/lane.ts",
+    file: "lib/core/flow/stages/lane.ts",
     from: "this.#window.push(",
     to: "this.#window.splice(1, 0, ",
   }],
@@ -93,7 +93,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/stated_limits",
   filter: "states any_order",
   edits: [{
-    file: "lib/records/replicas/replica.ts",
+    file: "lib/core/replicas/replica.ts",
     from: "this.#stated.anyOrder && ",
     to: "",
   }],
@@ -110,7 +110,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   filter: "leave room",
   edits: [{
-    file: "lib/records/flow/stages/stage_run.ts",
+    file: "lib/core/flow/stages/stage_run.ts",
     from: "this.#roomBehind / 2",
     to: "this.#roomBehind",
   }],
@@ -119,7 +119,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   filter: "while replicas come",
   edits: [{
-    file: "lib/records/flow/stages/lanes.ts",
+    file: "lib/core/flow/stages/lanes.ts",
     from: " && lane.open === 0",
     to: "",
   }],
@@ -128,7 +128,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   filter: "joins its lanes again",
   edits: [{
-    file: "lib/records/flow/stages/dispatcher.ts",
+    file: "lib/core/flow/stages/dispatcher.ts",
     from: "this.lanes.began(lane);",
     to: "",
   }],
@@ -137,7 +137,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "is no end",
   edits: [{
-    file: "lib/once/address_to_end.ts",
+    file: "lib/router/once/address_to_end.ts",
     from: "!attempt.wasReset && ",
     to: "",
   }],
@@ -146,7 +146,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "is no end",
   edits: [{
-    file: "lib/once/address_to_end.ts",
+    file: "lib/router/once/address_to_end.ts",
     from: "Math.max(waitMs, silentStreamMsMin)",
     to: "silentStreamMsMin",
   }],
@@ -155,7 +155,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "keeps its stream open",
   edits: [{
-    file: "lib/once/address_to_end.ts",
+    file: "lib/router/once/address_to_end.ts",
     from: "if (this.#attempt?.settled) return cut.abort();",
     to: "cut.abort();",
   }],
@@ -164,7 +164,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "too busy",
   edits: [{
-    file: "lib/records/flow/calls/sink_call.ts",
+    file: "lib/core/flow/calls/sink_call.ts",
     from: "exactlyOnce || mayNeedKeys",
     to: "exactlyOnce",
   }],
@@ -173,7 +173,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "to its end",
   edits: [{
-    file: "lib/once/address_to_end.ts",
+    file: "lib/router/once/address_to_end.ts",
     from: "if (failure || attempt.settled > 0) {",
     to: "if (failure) {",
   }],
@@ -182,7 +182,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "bound of a condition",
   edits: [{
-    file: "lib/records/pipeline/condition.ts",
+    file: "lib/core/topology/expressions/condition.ts",
     from: "test(expressionRecord) ?? false",
     to: "test(expressionRecord) === true",
   }],
@@ -191,16 +191,16 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "two ids",
   edits: [{
-    file: "lib/hosting/addresses/source_channel.ts",
+    file: "lib/router/hosting/addresses/source_channel.ts",
     from: "if (sourceIds[i] === (this.#own ??= sourceIds[i]!)) continue;",
     to: "if (this.#own ??= sourceIds[i]!) continue;",
   }],
 }, {
   name: "a proxy that refuses health checks stops all calls",
-  job: "lib/hosting/addresses/replica_health",
+  job: "lib/router/hosting/addresses/replica_health",
   filter: "doubtful",
   edits: [{
-    file: "lib/hosting/addresses/replica_health.ts",
+    file: "lib/router/hosting/addresses/replica_health.ts",
     from: " && !checksWork",
     to: " && false",
   }],
@@ -209,7 +209,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/kept_pod",
   filter: "busy call",
   edits: [{
-    file: "lib/records/flow/stages/kept_replica.ts",
+    file: "lib/core/flow/stages/kept_replica.ts",
     from: "this.#id = id;",
     to: "void id;",
   }],

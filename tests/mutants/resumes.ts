@@ -5,7 +5,7 @@ export const resumeMutants: readonly Mutant[] = [{
   name: "stopped once works on through its queue",
   job: "integration/once_resume",
   edits: [{
-    file: "lib/once/once_run.ts",
+    file: "lib/router/once/once_run.ts",
     from: "flow.holdStages(id, held);",
     to: "",
   }],
@@ -13,23 +13,23 @@ export const resumeMutants: readonly Mutant[] = [{
   name: "stopped once has stored no offset of a service",
   job: "integration/once_resume",
   edits: [{
-    file: "lib/once/address_to_end.ts",
+    file: "lib/router/once/address_to_end.ts",
     from: "inTime(onceCommitMs, done)",
     to: "done",
   }],
 }, {
   name: "stopped once trusts the numbers of its data directory",
-  job: "lib/connector/cursor/read_numbers",
+  job: "lib/sdk/cursors/read_numbers",
   edits: [{
-    file: "lib/connector/cursor/cursor_read.ts",
+    file: "lib/sdk/cursors/cursor_read.ts",
     from: ": latest === undefined",
     to: ": true",
   }],
 }, {
   name: "stopped once has let a lane fall far behind",
-  job: "lib/records/flow/stages/lane_turns",
+  job: "lib/core/flow/stages/lane_turns",
   edits: [{
-    file: "lib/records/flow/stages/dispatcher.ts",
+    file: "lib/core/flow/stages/dispatcher.ts",
     from: "all.length > 1 && this.#areCallsScarce(nowMs)",
     to: "false",
   }],

@@ -2,23 +2,23 @@
 import type { Mutant } from "./mutant.ts";
 
 const onDisk = { job: "connectors/buffer/keep", filter: "keeps settled" };
-const rewinds = "lib/connector/cursor/rewind.ts";
+const rewinds = "lib/sdk/cursors/rewind.ts";
 
 export const rewindMutants: readonly Mutant[] = [{
   name: "rewind is not stored with its cursor",
   ...onDisk,
   edits: [{
-    file: "lib/connector/cursor/cursor_store.ts",
+    file: "lib/sdk/cursors/cursor_store.ts",
     from: "epoch, ...rewind && { rewind } }",
     to: "epoch, ...rewind && { rewind: { ...rewind, until: cursor } } }",
   }],
 }, {
   name: "rewind forgets the sinks of an earlier reset",
-  job: "lib/connector/cursor/rewind",
+  job: "lib/sdk/cursors/rewind",
   edits: [{ file: rewinds, from: "[...legs, leg]", to: "[leg]" }],
 }, {
   name: "rewind skips unread records",
-  job: "lib/connector/cursor/rewind",
+  job: "lib/sdk/cursors/rewind",
   edits: [{
     file: rewinds,
     from: "earlier(leg.sinks ? cursor : until, leg.from)",
@@ -28,7 +28,7 @@ export const rewindMutants: readonly Mutant[] = [{
   name: "rewind's dead letter is replayed to all sinks",
   ...onDisk,
   edits: [{
-    file: "lib/records/flow/stages/dead_letter_queue.ts",
+    file: "lib/core/flow/stages/dead_letter_queue.ts",
     from: "...onlySinks && { onlySinks },",
     to: "",
   }],
@@ -36,7 +36,7 @@ export const rewindMutants: readonly Mutant[] = [{
   name: "rewind's record is dropped by a dedupe stage",
   ...onDisk,
   edits: [{
-    file: "lib/records/flow/stages/dedupe_run.ts",
+    file: "lib/core/flow/stages/dedupe_run.ts",
     from: "this.#remember(digest, lasting, 0)",
     to: "this.#remember(digest, identity, 0)",
   }],
@@ -44,7 +44,7 @@ export const rewindMutants: readonly Mutant[] = [{
   name: "rewind passes the repeat of a webhook at a dedupe stage",
   ...onDisk,
   edits: [{
-    file: "lib/records/flow/stages/key_owners.ts",
+    file: "lib/core/flow/stages/key_owners.ts",
     from: "if (!this.#lastingOf) return;",
     to: "if (this.#lastingOf) return;",
   }],
@@ -52,7 +52,7 @@ export const rewindMutants: readonly Mutant[] = [{
   name: "rewind loses its rest to a new buffer",
   job: "connectors/pipelines/reset_only",
   edits: [{
-    file: "lib/plan/edits/stage_effects.ts",
+    file: "lib/pipelines/plan/edits/stage_effects.ts",
     from: "same && addsBuffer &&",
     to: "same && !same &&",
   }],

@@ -4,23 +4,23 @@ import type { Mutant } from "./mutant.ts";
 export const rolloutMutants: readonly Mutant[] = [{
   name: "rollouts: a condition keeps a reference as text",
   edits: [{
-    file: "lib/plan/plan.ts",
+    file: "lib/pipelines/plan/plan.ts",
     from: "...this.#written ? referenceFaults(this.config) : [],",
     to: "",
   }],
-  job: "lib/plan/reference_checks",
+  job: "lib/pipelines/plan/checks/reference_checks",
 }, {
   name: "rollouts: a stored config is resolved",
   edits: [{
-    file: "lib/records/pipeline/config_references.ts",
+    file: "lib/core/topology/config_references.ts",
     from: "if (!resolvesConfig) return undefined;",
     to: "",
   }],
-  job: "lib/plan/reference_checks",
+  job: "lib/pipelines/plan/checks/reference_checks",
 }, {
   name: "rollouts: a dead letter shows a value of a config",
   edits: [{
-    file: "lib/records/flow/stages/service_config.ts",
+    file: "lib/core/flow/stages/service_config.ts",
     from: "this.#hide = secretHider(hidden);",
     to: "",
   }],
@@ -29,23 +29,23 @@ export const rolloutMutants: readonly Mutant[] = [{
 }, {
   name: "rollouts: a sidecar gets a config with references",
   edits: [{
-    file: "lib/plan/pod_stages.ts",
+    file: "lib/pipelines/plan/pod_stages.ts",
     from: " || stage.resolvesConfig ? emptied",
     to: " ? emptied",
   }],
-  job: "lib/plan/pod_stages",
+  job: "lib/pipelines/plan/pod_stages",
 }, {
   name: "rollouts: a source checks no JSON Schema",
   edits: [{
-    file: "lib/formats/json_schema/messages.ts",
+    file: "lib/connectors/shared/formats/json_schema/messages.ts",
     from: "validate(bytes.subarray(at, end));",
     to: "",
   }],
-  job: "lib/formats/json_schema",
+  job: "lib/connectors/shared/formats/json_schema",
 }, {
   name: "rollouts: trace calls an unused number settled",
   edits: [{
-    file: "lib/records/flow/admission/record_places.ts",
+    file: "lib/core/flow/admission/record_places.ts",
     from: "!window?.seen.has(low, high)",
     to: "!window",
   }],
@@ -54,7 +54,7 @@ export const rolloutMutants: readonly Mutant[] = [{
 }, {
   name: "rollouts: a case passes without the outputs of a transform",
   edits: [{
-    file: "lib/command/cases/case_run.ts",
+    file: "lib/cli/commands/test/case_run.ts",
     from: "if (!standIn) noteUnstated(record);",
     to: "",
   }],
@@ -63,15 +63,15 @@ export const rolloutMutants: readonly Mutant[] = [{
 }, {
   name: "rollouts: hash() changes its values",
   edits: [{
-    file: "lib/records/pipeline/expression_hash.ts",
+    file: "lib/core/topology/expressions/expression_hash.ts",
     from: "let hash = 0;",
     to: "let hash = 1;",
   }],
-  job: "lib/records/pipeline/expression_hash",
+  job: "lib/core/topology/expressions/expression_hash",
 }, {
   name: "rollouts: an edit closes the port",
   edits: [{
-    file: "lib/hosting/stages/hosted_stages.ts",
+    file: "lib/router/hosting/stages/hosted_stages.ts",
     from: "for (const source of sources) this.#keepPort(pipelineId, source);",
     to: "",
   }],
@@ -80,7 +80,7 @@ export const rolloutMutants: readonly Mutant[] = [{
 }, {
   name: "rollouts: apply returns before the port is open",
   edits: [{
-    file: "lib/hosting/stages/hosted_lifecycle.ts",
+    file: "lib/router/hosting/stages/hosted_lifecycle.ts",
     from: "...await closedPorts",
     to: "",
   }],

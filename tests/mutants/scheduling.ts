@@ -51,17 +51,17 @@ const callMutants: readonly Mutant[] = bugs.map((
   [name, filter, file, from, to],
 ) => ({
   name: `scheduling ${name}`,
-  job: "lib/records/flow/slow_services",
+  job: "lib/core/flow/slow_services",
   filter,
-  edits: [{ file: `lib/records/flow/${file}.ts`, from, to }],
+  edits: [{ file: `lib/core/flow/${file}.ts`, from, to }],
 }));
 
 export const schedulingMutants: readonly Mutant[] = [...callMutants, {
   name: "scheduling ends a linger while a slow neighbour holds the records",
-  job: "lib/records/flow/waiting_source",
+  job: "lib/core/flow/waiting_source",
   filter: "no batch smaller",
   edits: [{
-    file: "lib/records/flow/pipelines/lingers.ts",
+    file: "lib/core/flow/pipelines/lingers.ts",
     from: "else if (onlyLingers(awaited)) this",
     to: "else this",
   }],

@@ -8,7 +8,7 @@ export const secretMutants: readonly Mutant[] = [{
   name: "secrets: a viewer reads a password",
   job,
   edits: [{
-    file: "lib/router/handlers/shown_secrets.ts",
+    file: "lib/router/handlers/admin/shown_secrets.ts",
     from: 'role === "viewer" || reach',
     to: "reach",
   }],
@@ -24,7 +24,7 @@ export const secretMutants: readonly Mutant[] = [{
   name: "secrets: the status has a written key that a server quotes",
   job,
   edits: [{
-    file: "lib/hosting/stages/remote_driver.ts",
+    file: "lib/router/hosting/stages/remote_driver.ts",
     from: "#writtenKeys = writtenKeys(stage)",
     to: "#writtenKeys = []",
   }],
@@ -32,15 +32,15 @@ export const secretMutants: readonly Mutant[] = [{
   name: "secrets: a dead letter has a written key that a server quotes",
   job,
   edits: [{
-    file: "lib/hosting/worker/driver_host.ts",
+    file: "lib/router/hosting/worker/driver_host.ts",
     from: ", ...writtenKeys]",
     to: "]",
   }],
 }, {
   name: "secrets: a refusal names the mirror of another pipeline",
-  job: "lib/mirror/claim_words",
+  job: "lib/connectors/shared/mirror/claim_words",
   edits: [{
-    file: "lib/mirror/claim_words.ts",
+    file: "lib/connectors/shared/mirror/claim_words.ts",
     from: "return pipeline === pipelineOf(own)",
     to: "return true",
   }],
@@ -55,12 +55,12 @@ export const secretMutants: readonly Mutant[] = [{
 }, {
   name: "secrets: all users may read a backup",
   job,
-  edits: [{ file: "lib/apply/files.ts", from: "0o600", to: "0o644" }],
+  edits: [{ file: "lib/pipelines/files/files.ts", from: "0o600", to: "0o644" }],
 }, {
   name: "secrets: PostgreSQL at a public address is not verified",
   job: logins,
   edits: [{
-    file: "lib/builtin/postgres/login/greeting.ts",
+    file: "lib/connectors/postgres/login/greeting.ts",
     from: "plan.isModeOpen &&",
     to: "false &&",
   }],
@@ -68,7 +68,7 @@ export const secretMutants: readonly Mutant[] = [{
   name: "secrets: MySQL at a public address is not verified",
   job: logins,
   edits: [{
-    file: "lib/builtin/mysql/connection.ts",
+    file: "lib/connectors/mysql/connection.ts",
     from: "isPublic ? plan.publicMode : plan.mode",
     to: "plan.mode",
   }],

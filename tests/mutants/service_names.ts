@@ -2,7 +2,7 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
 const taken = "integration/taken_addresses";
-const ofKit = "lib/kit/own_calls";
+const ofKit = "lib/sdk/own_calls";
 
 function mutant(name: string, job: string, filter: string, edit: Edit): Mutant {
   return { name: `service names: ${name}`, job, filter, edits: [edit] };
@@ -10,22 +10,22 @@ function mutant(name: string, job: string, filter: string, edit: Edit): Mutant {
 
 export const serviceNameMutants: readonly Mutant[] = [
   mutant("a call has no header", taken, "another sink", {
-    file: "lib/net/channel_pool.ts",
+    file: "lib/core/net/channel_pool.ts",
     from: "service?.metadata;\n    try {\n      const { message }",
     to: "undefined;\n    try {\n      const { message }",
   }),
   mutant("a pull has no header", taken, "a problem says", {
-    file: "lib/records/pull/service_pulls.ts",
+    file: "lib/core/pull/service_pulls.ts",
     from: "      registeredName: source.identity.name,\n",
     to: "",
   }),
   mutant("a refusal counts as any failure", taken, "a problem says", {
-    file: "lib/records/replicas/called_name.ts",
+    file: "lib/core/replicas/called_name.ts",
     from: "if (holder === undefined) return thrown;",
     to: "if (thrown || !holder) return thrown;",
   }),
   mutant("the kit ignores the header", ofKit, "each method", {
-    file: "lib/kit/own_calls.ts",
+    file: "lib/sdk/own_calls.ts",
     from: "        this.#check(call);\n",
     to: "",
   }),
@@ -34,13 +34,13 @@ export const serviceNameMutants: readonly Mutant[] = [
     taken,
     "another role",
     {
-      file: "lib/kit/serve.ts",
+      file: "lib/sdk/serve.ts",
       from: "  ownCalls?.addOtherRoles(service.name);\n",
       to: "",
     },
   ),
   mutant("a handler sees the header", ofKit, "cannot pass", {
-    file: "lib/kit/call_headers.ts",
+    file: "lib/sdk/call_headers.ts",
     from: "name !== serviceHeader",
     to: 'name !== ""',
   }),
@@ -49,7 +49,7 @@ export const serviceNameMutants: readonly Mutant[] = [
     taken,
     "a problem says",
     {
-      file: "lib/records/replicas/called_name.ts",
+      file: "lib/core/replicas/called_name.ts",
       from: "const name = quote(this.#name);",
       to:
         "const name = quote(this.#name); Object.assign(this, { metadata: serviceMetadata(holder) });",
@@ -81,7 +81,7 @@ export const serviceNameMutants: readonly Mutant[] = [
     to: "() => undefined",
   }),
   mutant("a stage gives a taken address up", taken, "taken address loses", {
-    file: "lib/records/flow/stages/stage_service.ts",
+    file: "lib/core/flow/stages/stage_service.ts",
     from: "if (failure.isSetupFault) this.#awaitRepair();",
     to: "",
   }),

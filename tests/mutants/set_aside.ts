@@ -1,18 +1,18 @@
 /** Bugs that blame a good record, set the wrong one aside, or advise a run that doubles rows. */
 import type { Mutant } from "./mutant.ts";
 
-const job = "lib/router/letters/set_aside_here";
-const stages = "lib/records/flow/stages";
+const job = "lib/router/dead_letters/set_aside_here";
+const stages = "lib/core/flow/stages";
 
 export const setAsideMutants: readonly Mutant[] = [{
   name: "set aside: a request hits whichever record is held",
   job,
   edits: [{
-    file: "lib/router/letters/set_aside_here.ts",
+    file: "lib/router/dead_letters/set_aside_here.ts",
     from: "held.find(({ name }) => name === recordName)",
     to: "held[0]",
   }, {
-    file: "lib/router/letters/set_aside_here.ts",
+    file: "lib/router/dead_letters/set_aside_here.ts",
     from: "counters.namesSetAside?.includes(recordName)",
     to: "false",
   }],
@@ -44,7 +44,7 @@ export const setAsideMutants: readonly Mutant[] = [{
   name: "set aside: once says that a new run doubles no row of a plain table",
   job: "integration/once_blocked",
   edits: [{
-    file: "lib/command/once/blocked_advice.ts",
+    file: "lib/cli/commands/once/blocked_advice.ts",
     from: "facts.appends === false",
     to: "true",
   }],

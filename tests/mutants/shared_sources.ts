@@ -6,7 +6,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/shared_sources",
   filter: "apply creates",
   edits: [{
-    file: "lib/apply/joint_calls.ts",
+    file: "lib/pipelines/apply/joint_calls.ts",
     from: "jointGroups(changes, find)",
     to: "jointGroups(changes.slice(0, 1), find)",
   }],
@@ -15,7 +15,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/shared_sources",
   filter: "take several ids",
   edits: [{
-    file: "lib/apply/joint_client.ts",
+    file: "lib/pipelines/apply/joint_client.ts",
     from: "jointGroups(changes, find).length === 0",
     to: "true",
   }],
@@ -24,7 +24,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/shared_sources",
   filter: "its way out loses nothing",
   edits: [{
-    file: "lib/router/edits/joint_entry.ts",
+    file: "lib/router/handlers/admin/edits/joint_entry.ts",
     from: "withRunningFellows(state, edited)",
     to: "edited",
   }],
@@ -48,10 +48,10 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "shared sources: a pulled batch does not wait",
-  job: "lib/records/pull/pull_attempt",
+  job: "lib/core/pull/pull_attempt",
   filter: "while the readers change",
   edits: [{
-    file: "lib/records/pull/pull_attempt.ts",
+    file: "lib/core/pull/pull_attempt.ts",
     from:
       "while (!this.#session.mayRead) await this.#nextChange(signal);\n      if",
     to: "if",
@@ -79,7 +79,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/paused_readers",
   filter: "each way to pause",
   edits: [{
-    file: "lib/plan/paused_readers.ts",
+    file: "lib/pipelines/plan/paused_readers.ts",
     from: "pauseConflict(before, after, pausing) ??",
     to: "",
   }],
@@ -88,7 +88,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/paused_readers",
   filter: "each way to start",
   edits: [{
-    file: "lib/plan/paused_readers.ts",
+    file: "lib/pipelines/plan/paused_readers.ts",
     from: "startConflict(before, after, enabled);",
     to: "undefined;",
   }],
@@ -97,15 +97,15 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/paused_readers",
   filter: "leaves at once",
   edits: [{
-    file: "lib/router/edits/shared_readers.ts",
+    file: "lib/router/handlers/admin/edits/shared_readers.ts",
     from: "await this.#gaps.keep(name, 0, gap);",
     to: "",
   }],
 }, {
   name: "shared sources: a refusal names a foreign reader",
-  job: "lib/router/edits/reader_refusal",
+  job: "lib/router/handlers/admin/edits/reader_refusal",
   edits: [{
-    file: "lib/net/access/shown_sentences.ts",
+    file: "lib/core/net/access/shown_sentences.ts",
     from: "reach?.has(name, kind) ?? true",
     to: "true",
   }],
@@ -114,7 +114,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/paused_readers",
   filter: "restore",
   edits: [{
-    file: "lib/router/handlers/restore_stop.ts",
+    file: "lib/router/handlers/cluster/restore_stop.ts",
     from: "pipeline.enabled && keepsPosition(state, pipeline)",
     to: "false",
   }],

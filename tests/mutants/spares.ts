@@ -1,7 +1,7 @@
 /** Bugs in the spares, the expiry and the erasure of dead letters. */
 import type { Mutant } from "./mutant.ts";
 
-const store = "lib/records/dead_letters/", router = "lib/router/letters/";
+const store = "lib/core/dead_letters/", router = "lib/router/dead_letters/";
 const spares = `${router}letter_spares`, erasure = `${store}erasing_kv`;
 
 function mutant(

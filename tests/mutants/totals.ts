@@ -7,7 +7,7 @@ export const totalsMutants: readonly Mutant[] = [{
   name: "totals: a write goes without the ledger",
   job: `${jobs}/kills`,
   edits: [{
-    file: "lib/sql/aggregate/session.ts",
+    file: "lib/connectors/shared/sql/aggregate/session.ts",
     from: "pages: stored.pages, closed",
     to: "pages: [], closed",
   }],
@@ -15,7 +15,7 @@ export const totalsMutants: readonly Mutant[] = [{
   name: "totals: a write goes without PostgreSQL's lock",
   job: `${jobs}/kills`,
   edits: [{
-    file: "lib/builtin/postgres/sink/aggregate.ts",
+    file: "lib/connectors/postgres/sink/aggregate.ts",
     from: " for update`",
     to: "`",
   }],
@@ -23,7 +23,7 @@ export const totalsMutants: readonly Mutant[] = [{
   name: "totals: a write goes without MySQL's lock",
   job: `${jobs}/kills`,
   edits: [{
-    file: "lib/builtin/mysql/sink/aggregate.ts",
+    file: "lib/connectors/mysql/sink/aggregate.ts",
     from: " for update`",
     to: "`",
   }],
@@ -32,7 +32,7 @@ export const totalsMutants: readonly Mutant[] = [{
   job: `${jobs}/pipelines`,
   filter: "narrow link",
   edits: [{
-    file: "lib/sql/aggregate/session.ts",
+    file: "lib/connectors/shared/sql/aggregate/session.ts",
     from: "hadTurn = true",
     to: "hadTurn = false",
   }],
@@ -41,7 +41,7 @@ export const totalsMutants: readonly Mutant[] = [{
   job: `${jobs}/edits`,
   filter: "only a further",
   edits: [{
-    file: "lib/command/once/skipped_records.ts",
+    file: "lib/cli/commands/once/skipped_records.ts",
     from: "count > 0",
     to: "count < 0",
   }],

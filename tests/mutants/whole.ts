@@ -40,5 +40,5 @@ export const wholeMutants: readonly Mutant[] = bugs.map((
 ) => ({
   name: `whole transactions ${name}`,
   job: "connectors/mirror/kept_changes",
-  edits: [{ file: `lib/mirror/whole/${file}.ts`, from, to }],
+  edits: [{ file: `lib/connectors/shared/mirror/whole/${file}.ts`, from, to }],
 }));

@@ -2,7 +2,10 @@
  * Formats Raft data exactly like the transcripts of etcd, so that the transcripts of both
  * implementations can be compared.
  */
-import { asV2, decodeConfChange } from "../../lib/metadata/raft/conf_change.ts";
+import {
+  asV2,
+  decodeConfChange,
+} from "../../lib/core/cluster/raft/conf_change.ts";
 import type {
   ConfState,
   Entry,
@@ -12,7 +15,7 @@ import type {
   Role,
   Snapshot,
   SoftState,
-} from "../../lib/metadata/raft/types.ts";
+} from "../../lib/core/cluster/raft/types.ts";
 import { text } from "../fixtures/consensus/raft_network.ts";
 
 export const roleNames: Readonly<Record<Role, string>> = {

@@ -3,7 +3,7 @@
  * works, which messages arrive, and in which order. Commands and output are the same as in etcd's
  * interaction tests, without the lines of etcd's logger.
  */
-import type { Refusal } from "../../lib/metadata/raft/types.ts";
+import type { Refusal } from "../../lib/core/cluster/raft/types.ts";
 import { bytes, message } from "../fixtures/consensus/raft_network.ts";
 import { describeEntry, describePeer, roleNames } from "./describe.ts";
 import {

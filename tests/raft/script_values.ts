@@ -1,12 +1,12 @@
 /** Converts the arguments of commands to settings of new nodes, and to membership changes. */
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { emptySnapshot } from "../../lib/metadata/raft/memory_storage.ts";
+import { emptySnapshot } from "../../lib/core/cluster/raft/memory_storage.ts";
 import type {
   ConfChange,
   ConfChangeSingle,
   Config,
   Snapshot,
-} from "../../lib/metadata/raft/types.ts";
+} from "../../lib/core/cluster/raft/types.ts";
 import { bytes } from "../fixtures/consensus/raft_network.ts";
 import type { Argument } from "./transcript.ts";
 

@@ -4,20 +4,20 @@
  * and one for the state machine. Their answers are delivered like messages, and take effect when
  * they arrive.
  */
-import { decodeConfChange } from "../../lib/metadata/raft/conf_change.ts";
-import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
+import { decodeConfChange } from "../../lib/core/cluster/raft/conf_change.ts";
+import { MemoryStorage } from "../../lib/core/cluster/raft/memory_storage.ts";
 import {
   answersFromDisk,
   isResponse,
-} from "../../lib/metadata/raft/message.ts";
-import { RaftNode } from "../../lib/metadata/raft/node.ts";
+} from "../../lib/core/cluster/raft/message.ts";
+import { RaftNode } from "../../lib/core/cluster/raft/node.ts";
 import type {
   Entry,
   Message,
   Ready,
   Refusal,
   Snapshot,
-} from "../../lib/metadata/raft/types.ts";
+} from "../../lib/core/cluster/raft/types.ts";
 import { advance } from "../fixtures/consensus/raft_messages.ts";
 import {
   describeEntry,

@@ -10,7 +10,7 @@ export const jobOfFeature: Readonly<Record<string, string>> = {
   "services in another language": "integration/languages/python",
   "the dashboard": "connectors/hosting/dashboard",
   "peek": "integration/peek",
-  "init": "lib/command/init/init",
+  "init": "lib/cli/commands/init/init",
 
   "copy with servers": "connectors/loads/copy",
   "workbooks": "connectors/formats/workbooks",

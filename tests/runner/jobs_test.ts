@@ -1,6 +1,6 @@
 /** Checks `tests/jobs.txt` against the tree and the planted faults. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { builtins } from "../../lib/builtin/connectors.ts";
+import { builtins } from "../../lib/connectors/connectors.ts";
 import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
 import { jobOfFeature } from "./features.ts";

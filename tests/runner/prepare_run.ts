@@ -1,4 +1,4 @@
-import { warnAboutRelease } from "../../lib/net/runtime/deno_release.ts";
+import { warnAboutRelease } from "../../lib/core/net/runtime/deno_release.ts";
 
 /** A company's proxy cannot reach the servers of tests. Downloads still need it. */
 const ownHosts = "localhost,127.0.0.0/8,127.0.0.1,::1,0.0.0.0,.invalid";

@@ -54,8 +54,8 @@ export const tasks: Readonly<Record<string, Task>> = {
     default: "records",
     programs: {
       calls: run("tests/integration/mutated_calls.ts"),
-      frames: run("tests/lib/net/http2/protocol/connection_fuzz.ts"),
-      headers: run("tests/lib/net/http2/hpack/hpack_fuzz.ts"),
+      frames: run("tests/lib/core/net/http2/protocol/connection_fuzz.ts"),
+      headers: run("tests/lib/core/net/http2/hpack/hpack_fuzz.ts"),
       records: run("tests/proto/record_view_fuzz.ts"),
     },
   },

@@ -31,7 +31,7 @@ export function jobOfFile(jobs: readonly Job[], file: string): Job | undefined {
 /** The tests of one connector: its unit tests, its own folder, and its runs of the acceptance suite. */
 export function testsOfConnector(name: string): string[] {
   return allTestFiles().filter((file) =>
-    file.startsWith(`tests/lib/builtin/${name}/`) ||
+    file.startsWith(`tests/lib/connectors/${name}/`) ||
     file.startsWith(`tests/connectors/${name}/`) ||
     file.startsWith("tests/contract/") && file.endsWith(`/${name}_test.ts`)
   );
@@ -39,7 +39,7 @@ export function testsOfConnector(name: string): string[] {
 
 /** The tests of the export `./router`: its layers, and whole routers between gRPC services. They need no driver and no server. */
 export function testsOfRouter(): string[] {
-  const layers = "router|records|metadata|net|monitor|data|base";
+  const layers = "router(?!/hosting|/once)|core|base(?!/offline)";
   const own = new RegExp(
     `^tests/((lib/(${layers})|proto|raft|http2|handover)/|integration/router(_|_alone_|_restart_)test)`,
   );
@@ -95,7 +95,7 @@ function commandFor(
 
 function needsProcess(file: string): boolean {
   // These files patch the runtime.
-  return file.startsWith("tests/lib/net/runtime/") ||
+  return file.startsWith("tests/lib/core/net/runtime/") ||
     // The garbage of other files would change what it measures.
     /\bDeno\.memoryUsage\(/.test(Deno.readTextFileSync(file));
 }

@@ -3,7 +3,7 @@
  * process crashes before, chance decides. The disk has the limits of Deno KV and returns copies. It can be
  * slow, stall, fail a write or be full.
  */
-import type { Kv, KvAtomic, KvEntry } from "../../lib/metadata/store/kv.ts";
+import type { Kv, KvAtomic, KvEntry } from "../../lib/core/cluster/store/kv.ts";
 import type { Chance } from "./chance.ts";
 import type { Process } from "./process.ts";
 import type { Scheduled, World } from "./world.ts";

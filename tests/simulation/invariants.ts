@@ -16,9 +16,9 @@ import type {
   HardState,
   Status,
   StorageView,
-} from "../../lib/metadata/raft/types.ts";
+} from "../../lib/core/cluster/raft/types.ts";
 import { AppliedStates } from "./applied_states.ts";
-import type { PersistJob } from "../../lib/metadata/store/store.ts";
+import type { PersistJob } from "../../lib/core/cluster/store/store.ts";
 
 /** The last observed values of a node. */
 interface Seen {

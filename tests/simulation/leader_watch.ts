@@ -2,8 +2,8 @@
  * Checks the duties of a running leader. It is never silent for long, whatever its disk does. If a
  * hand-over of its lead fails, it accepts proposals again.
  */
-import type { ConsensusSettings } from "../../lib/metadata/consensus/settings.ts";
-import type { Status } from "../../lib/metadata/raft/types.ts";
+import type { ConsensusSettings } from "../../lib/core/cluster/consensus/settings.ts";
+import type { Status } from "../../lib/core/cluster/raft/types.ts";
 
 /** The slowest clock runs at four fifths of the normal speed. */
 const slowestClock = 0.8;

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import type { Status } from "../../lib/metadata/raft/types.ts";
+import type { Status } from "../../lib/core/cluster/raft/types.ts";
 import { LeaderWatch } from "./leader_watch.ts";
 
 const settings = {

@@ -1,14 +1,14 @@
 /** Simulated routers with the real state, leases and driver. Each router that holds a lease keeps storing a position. */
 import { abortable } from "../../lib/base/abortable.ts";
-import { LeaseKeeper } from "../../lib/metadata/consensus/lease_keeper.ts";
-import { MetadataNode } from "../../lib/metadata/consensus/metadata_node.ts";
-import { NodeLease } from "../../lib/metadata/consensus/node_lease.ts";
-import { commitOffsets } from "../../lib/metadata/consensus/offset_changes.ts";
-import { ReplicatedState } from "../../lib/metadata/consensus/replicated_state.ts";
-import { resolveConsensusOptions } from "../../lib/metadata/consensus/settings.ts";
-import { State } from "../../lib/metadata/state/state.ts";
-import { openStore } from "../../lib/metadata/store/open_store.ts";
-import { firstState } from "../../lib/router/membership.ts";
+import { LeaseKeeper } from "../../lib/core/cluster/consensus/lease_keeper.ts";
+import { MetadataNode } from "../../lib/core/cluster/consensus/metadata_node.ts";
+import { NodeLease } from "../../lib/core/cluster/consensus/node_lease.ts";
+import { commitOffsets } from "../../lib/core/cluster/consensus/offset_changes.ts";
+import { ReplicatedState } from "../../lib/core/cluster/consensus/replicated_state.ts";
+import { resolveConsensusOptions } from "../../lib/core/cluster/consensus/settings.ts";
+import { State } from "../../lib/core/cluster/state/state.ts";
+import { openStore } from "../../lib/core/cluster/store/open_store.ts";
+import { firstState } from "../../lib/router/members/membership.ts";
 import { SimDisk } from "./disk.ts";
 import { Network } from "./network.ts";
 import { Process, SimClock } from "./process.ts";

@@ -3,7 +3,10 @@
  * request for one, needs a durable term and vote. An ack needs durable entries. So a bug shows without a
  * crash.
  */
-import type { Message, StorageView } from "../../lib/metadata/raft/types.ts";
+import type {
+  Message,
+  StorageView,
+} from "../../lib/core/cluster/raft/types.ts";
 
 /** The broken promise of a message, or undefined. */
 export function brokenPromise(

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
-import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
-import { draft } from "../../lib/metadata/raft/message.ts";
-import type { Message } from "../../lib/metadata/raft/types.ts";
+import { MemoryStorage } from "../../lib/core/cluster/raft/memory_storage.ts";
+import { draft } from "../../lib/core/cluster/raft/message.ts";
+import type { Message } from "../../lib/core/cluster/raft/types.ts";
 import { brokenPromise } from "./promises.ts";
 
 /** The disk of node 1: term 4, a vote for node 2, three entries. */

@@ -1,5 +1,5 @@
 /** A simulated cluster with a router's default times and without faults, for tests of how long things take. */
-import { resolveConsensusOptions } from "../../lib/metadata/consensus/settings.ts";
+import { resolveConsensusOptions } from "../../lib/core/cluster/consensus/settings.ts";
 import {
   encodeKvCommand,
   KvMachine,

@@ -4,7 +4,7 @@
  * is written once, so that the checker knows who wrote it.
  */
 import { requestIdBytes } from "../../lib/base/metadata_keys.ts";
-import type { Metadata } from "../../lib/metadata/consensus/metadata.ts";
+import type { Metadata } from "../../lib/core/cluster/consensus/metadata.ts";
 import {
   decodeKvAnswer,
   encodeKvCommand,

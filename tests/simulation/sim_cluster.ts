@@ -2,13 +2,13 @@
  * The nodes of a simulation, and the actions of an operator: starting nodes, changing the membership,
  * handing over the lead. A node id is never used twice.
  */
-import type { Member } from "../../lib/metadata/consensus/members.ts";
-import { Replicated } from "../../lib/metadata/consensus/replicated.ts";
+import type { Member } from "../../lib/core/cluster/consensus/members.ts";
+import { Replicated } from "../../lib/core/cluster/consensus/replicated.ts";
 import type {
   ConfChangeSingle,
   ConfState,
-} from "../../lib/metadata/raft/types.ts";
-import type { FirstSnapshot } from "../../lib/metadata/store/store.ts";
+} from "../../lib/core/cluster/raft/types.ts";
+import type { FirstSnapshot } from "../../lib/core/cluster/store/store.ts";
 import { KvMachine } from "../fixtures/consensus/kv_machine.ts";
 import { SimNode, type SimSite } from "./sim_node.ts";
 import type { Directory, Reachable } from "./sim_transport.ts";

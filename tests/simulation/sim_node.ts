@@ -3,16 +3,19 @@
  * driver.
  */
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import type { CoreBounds } from "../../lib/metadata/consensus/core_bounds.ts";
-import type { Member } from "../../lib/metadata/consensus/members.ts";
-import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
-import { MetadataNode } from "../../lib/metadata/consensus/metadata_node.ts";
-import type { ConsensusSettings } from "../../lib/metadata/consensus/settings.ts";
-import type { Hello } from "../../lib/metadata/consensus/transport.ts";
-import type { Message, StorageView } from "../../lib/metadata/raft/types.ts";
-import { openStore } from "../../lib/metadata/store/open_store.ts";
-import { StorageError } from "../../lib/metadata/store/storage_error.ts";
-import type { FirstSnapshot } from "../../lib/metadata/store/store.ts";
+import type { CoreBounds } from "../../lib/core/cluster/consensus/core_bounds.ts";
+import type { Member } from "../../lib/core/cluster/consensus/members.ts";
+import type { LeaderPort } from "../../lib/core/cluster/consensus/metadata.ts";
+import { MetadataNode } from "../../lib/core/cluster/consensus/metadata_node.ts";
+import type { ConsensusSettings } from "../../lib/core/cluster/consensus/settings.ts";
+import type { Hello } from "../../lib/core/cluster/consensus/transport.ts";
+import type {
+  Message,
+  StorageView,
+} from "../../lib/core/cluster/raft/types.ts";
+import { openStore } from "../../lib/core/cluster/store/open_store.ts";
+import { StorageError } from "../../lib/core/cluster/store/storage_error.ts";
+import type { FirstSnapshot } from "../../lib/core/cluster/store/store.ts";
 import type { KvChange } from "../fixtures/consensus/kv_machine.ts";
 import { SimDisk } from "./disk.ts";
 import type { Invariants } from "./invariants.ts";

@@ -1,22 +1,22 @@
 /**
  * The transport between the nodes of a simulation. It keeps exactly the promises of
- * lib/metadata/consensus/transport.ts. Messages are lost, repeated and reordered, but those of an earlier stream are
+ * lib/core/cluster/consensus/transport.ts. Messages are lost, repeated and reordered, but those of an earlier stream are
  * dropped after a later one has begun. Each new stream asks the peer whether it admits the sender. A
  * snapshot is sent chunk by chunk, and continues where the peer stands.
  */
 import { abortable } from "../../lib/base/abortable.ts";
 import { asConveyorError } from "../../lib/base/errors.ts";
-import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
-import { protocolVersion } from "../../lib/metadata/consensus/peer_gate.ts";
+import type { LeaderPort } from "../../lib/core/cluster/consensus/metadata.ts";
+import { protocolVersion } from "../../lib/core/cluster/consensus/peer_gate.ts";
 import type {
   Hello,
   NodeInfo,
   RaftPeerPort,
   RaftTransport,
   TransportEvents,
-} from "../../lib/metadata/consensus/transport.ts";
-import type { Message } from "../../lib/metadata/raft/types.ts";
-import type { SnapshotManifest } from "../../lib/metadata/store/store.ts";
+} from "../../lib/core/cluster/consensus/transport.ts";
+import type { Message } from "../../lib/core/cluster/raft/types.ts";
+import type { SnapshotManifest } from "../../lib/core/cluster/store/store.ts";
 import { messageTypes } from "../fixtures/consensus/raft_messages.ts";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";

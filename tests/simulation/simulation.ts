@@ -3,8 +3,8 @@
  * of faults, and checks. When the faults end, the cluster must recover: it accepts writes again, and all
  * members reach the same state.
  */
-import type { CoreBounds } from "../../lib/metadata/consensus/core_bounds.ts";
-import type { ConsensusSettings } from "../../lib/metadata/consensus/settings.ts";
+import type { CoreBounds } from "../../lib/core/cluster/consensus/core_bounds.ts";
+import type { ConsensusSettings } from "../../lib/core/cluster/consensus/settings.ts";
 import { KvMachine } from "../fixtures/consensus/kv_machine.ts";
 import type { Chance } from "./chance.ts";
 import { describeVerdict } from "./describe_verdict.ts";

@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { configureLog } from "../../lib/base/log.ts";
-import { diskHungMs } from "../../lib/metadata/consensus/disk_watch.ts";
+import { diskHungMs } from "../../lib/core/cluster/consensus/disk_watch.ts";
 import { testSeed } from "../fixtures/test_seed.ts";
 import { LeasedCluster, type LeasedRouter } from "./leased_cluster.ts";
 import { simulate } from "./simulation.ts";

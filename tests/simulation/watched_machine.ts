@@ -2,8 +2,11 @@
 import type {
   Applied,
   StateMachine,
-} from "../../lib/metadata/consensus/state_machine.ts";
-import type { AppliedAt, Restoration } from "../../lib/metadata/state/types.ts";
+} from "../../lib/core/cluster/consensus/state_machine.ts";
+import type {
+  AppliedAt,
+  Restoration,
+} from "../../lib/core/cluster/state/types.ts";
 import { type KvChange, KvMachine } from "../fixtures/consensus/kv_machine.ts";
 import type { Invariants } from "./invariants.ts";
 

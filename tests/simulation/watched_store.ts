@@ -1,12 +1,15 @@
 /** The store of a node, which reports all durable data to the invariants. */
-import type { Snapshot, StorageView } from "../../lib/metadata/raft/types.ts";
+import type {
+  Snapshot,
+  StorageView,
+} from "../../lib/core/cluster/raft/types.ts";
 import type {
   NodeIdentity,
   PersistJob,
   RaftStore,
   SnapshotManifest,
   SnapshotReceiver,
-} from "../../lib/metadata/store/store.ts";
+} from "../../lib/core/cluster/store/store.ts";
 import type { Invariants } from "./invariants.ts";
 
 /** Counts of events, over all nodes. */

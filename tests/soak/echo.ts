@@ -3,7 +3,7 @@
  * server.
  */
 import type { Buffer } from "node:buffer";
-import type { grpc } from "../../lib/net/runtime/grpc.ts";
+import type { grpc } from "../../lib/core/net/runtime/grpc.ts";
 
 export type Grpc = typeof grpc;
 

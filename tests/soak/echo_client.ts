@@ -7,7 +7,7 @@
  *   succeed, and "down" when they start to fail.
  */
 import { Buffer } from "node:buffer";
-import { grpc } from "../../lib/net/runtime/grpc.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
 import { call, dial } from "./echo.ts";
 import { say } from "./lines.ts";
 

@@ -3,8 +3,8 @@
  * SIGTERM. Its argument is the port, if any.
  */
 import { Buffer } from "node:buffer";
-import { grpc } from "../../lib/net/runtime/grpc.ts";
-import { ownConnection } from "../../lib/net/runtime/own_connections.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
+import { ownConnection } from "../../lib/core/net/runtime/own_connections.ts";
 import { echoService } from "./echo.ts";
 import { say } from "./lines.ts";
 

@@ -6,7 +6,7 @@
  *                     --restarts 100 --seed 1]
  */
 import { parseArgs } from "@std/cli";
-import { releaseWarning } from "../../lib/net/runtime/deno_release.ts";
+import { releaseWarning } from "../../lib/core/net/runtime/deno_release.ts";
 import { say } from "./lines.ts";
 import { phases, type SoakSize } from "./phases.ts";
 
@@ -68,7 +68,9 @@ const passed = await soak(size);
 
 const warning = releaseWarning(Deno.version.deno);
 if (!passed) {
-  say(`${release} may NOT be used; list it in lib/net/runtime/deno_release.ts`);
+  say(
+    `${release} may NOT be used; list it in lib/core/net/runtime/deno_release.ts`,
+  );
 } else if (warning) {
   say(`${release} passed, but is listed as unfit: ${warning}`);
 } else say(`${release} may be used`);

@@ -3,7 +3,7 @@
  * or fails with the process that died.
  */
 import { Buffer } from "node:buffer";
-import { grpc } from "../../lib/net/runtime/grpc.ts";
+import { grpc } from "../../lib/core/net/runtime/grpc.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
 import { attack, attacks } from "./attacks.ts";
 import { Child } from "./child.ts";

@@ -4,9 +4,9 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { BackupClient } from "../../clients/backup_client.ts";
-import { BackupReader } from "../../lib/metadata/backup/backup_format.ts";
-import { StateBuilder } from "../../lib/metadata/state/state_builder.ts";
-import { Tables } from "../../lib/metadata/state/tables.ts";
+import { BackupReader } from "../../lib/core/cluster/backup/backup_format.ts";
+import { StateBuilder } from "../../lib/core/cluster/state/state_builder.ts";
+import { Tables } from "../../lib/core/cluster/state/tables.ts";
 import { pipelines, serveBook } from "../fixtures/releases/0e33c0539/shop.ts";
 import { push } from "../fixtures/releases/pipelines.ts";
 import { inWritten } from "../fixtures/releases/released_data.ts";

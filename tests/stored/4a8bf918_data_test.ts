@@ -6,7 +6,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import {
   assignmentKey,
   StoredAssignment,
-} from "../../lib/records/pull/stored_assignment.ts";
+} from "../../lib/core/pull/stored_assignment.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import {
   conveyor,

@@ -3,10 +3,10 @@
  * finished. Method: the release comes from the Git history. No user may set `session_replication_role`.
  */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { disconnect } from "../../lib/builtin/postgres/database.ts";
-import type { SinkOptions } from "../../lib/builtin/postgres/definition.ts";
-import { TargetSide } from "../../lib/cutover/postgres/target_side.ts";
-import { WriteGuard } from "../../lib/cutover/postgres/write_guard.ts";
+import { disconnect } from "../../lib/connectors/postgres/database.ts";
+import type { SinkOptions } from "../../lib/connectors/postgres/definition.ts";
+import { TargetSide } from "../../lib/connectors/postgres/cutover/target_side.ts";
+import { WriteGuard } from "../../lib/connectors/postgres/cutover/write_guard.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   releaseMissing,

@@ -5,18 +5,18 @@
  */
 import { globSync, rmSync, writeFileSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
-import type { CopyState } from "../../lib/builtin/mysql/backfill/copy_state.ts";
-import { queueStale } from "../../lib/builtin/mysql/backfill/stale_tables.ts";
+import type { CopyState } from "../../lib/connectors/mysql/backfill/copy_state.ts";
+import { queueStale } from "../../lib/connectors/mysql/backfill/stale_tables.ts";
 import {
   notedParts,
   targetKeyName,
-} from "../../lib/connector/sink/target_key.ts";
-import { progressOf } from "../../lib/mirror/backfill/progress.ts";
-import { claimed } from "../../lib/records/pull/assignment_record.ts";
+} from "../../lib/connectors/shared/sink/target_key.ts";
+import { progressOf } from "../../lib/connectors/shared/mirror/backfill/progress.ts";
+import { claimed } from "../../lib/core/pull/assignment_record.ts";
 import {
   assignmentKey,
   StoredAssignment,
-} from "../../lib/records/pull/stored_assignment.ts";
+} from "../../lib/core/pull/stored_assignment.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {

@@ -4,14 +4,14 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient, copy, SourceClient } from "@conveyor/grpc";
-import { FunctionFields } from "../../lib/builtin/kafka/mirror/function_fields.ts";
-import { positionText } from "../../lib/data/table_change.ts";
-import { openKvStore } from "../../lib/metadata/store/open_kv_store.ts";
-import { storedIdentity } from "../../lib/metadata/store/stored_identity.ts";
-import { liftedState } from "../../lib/mirror/backfill/floor.ts";
-import { firstState } from "../../lib/mirror/backfill/progress.ts";
-import { mirrorGapCommits } from "../../lib/mirror/limits.ts";
-import { turnKeysPrefix } from "../../lib/router/handlers/checkpoint_handler.ts";
+import { FunctionFields } from "../../lib/connectors/kafka/mirror/function_fields.ts";
+import { positionText } from "../../lib/core/records/table_change.ts";
+import { openKvStore } from "../../lib/core/cluster/store/open_kv_store.ts";
+import { storedIdentity } from "../../lib/core/cluster/store/stored_identity.ts";
+import { liftedState } from "../../lib/connectors/shared/mirror/backfill/floor.ts";
+import { firstState } from "../../lib/connectors/shared/mirror/backfill/progress.ts";
+import { mirrorGapCommits } from "../../lib/connectors/shared/mirror/limits.ts";
+import { turnKeysPrefix } from "../../lib/router/handlers/checkpoint/checkpoint_handler.ts";
 import { remainsOf } from "../../lib/router/recovery/remains.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import { linesOf, push, query } from "../fixtures/releases/pipelines.ts";

@@ -15,11 +15,11 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { assertEquals, assertMatch } from "@std/assert";
-import { LeftAssignments } from "../../lib/records/pull/left_assignments.ts";
+import { LeftAssignments } from "../../lib/core/pull/left_assignments.ts";
 import {
   assignmentKey,
   StoredAssignment,
-} from "../../lib/records/pull/stored_assignment.ts";
+} from "../../lib/core/pull/stored_assignment.ts";
 import { rowsXml, workbookOf, zipOf } from "../fixtures/formats/zips.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {

@@ -5,7 +5,7 @@
 import { globSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
-import { entryBytes } from "../../lib/records/dedupe/key_table.ts";
+import { entryBytes } from "../../lib/core/dedupe/key_table.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {

@@ -5,7 +5,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { AdminClient, DeadLetterClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { noteKey } from "../../lib/hosting/stages/gap_checkpoints.ts";
+import { noteKey } from "../../lib/router/hosting/stages/gap_checkpoints.ts";
 import {
   order,
   pushOrders,

@@ -4,16 +4,13 @@ import { type Random, shuffled } from "../../lib/base/random.ts";
 import {
   LaneBatch,
   RecordStatus,
-} from "../../lib/records/flow/calls/lane_batch.ts";
-import { LookupCache } from "../../lib/records/flow/calls/lookup_cache.ts";
-import { LookupCall } from "../../lib/records/flow/calls/lookup_call.ts";
-import { SinkCall } from "../../lib/records/flow/calls/sink_call.ts";
-import { RecordBuffer } from "../../lib/records/flow/record_buffer.ts";
-import { Views } from "../../lib/records/flow/views.ts";
-import type {
-  LookupStage,
-  SinkStage,
-} from "../../lib/records/pipeline/types.ts";
+} from "../../lib/core/flow/calls/lane_batch.ts";
+import { LookupCache } from "../../lib/core/flow/calls/lookup_cache.ts";
+import { LookupCall } from "../../lib/core/flow/calls/lookup_call.ts";
+import { SinkCall } from "../../lib/core/flow/calls/sink_call.ts";
+import { RecordBuffer } from "../../lib/core/flow/record_buffer.ts";
+import { Views } from "../../lib/core/flow/views.ts";
+import type { LookupStage, SinkStage } from "../../lib/core/topology/types.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { through } from "../fixtures/flow/flow_pipelines.ts";
 import { Releases } from "../fixtures/flow/record_buffers.ts";

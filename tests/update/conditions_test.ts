@@ -1,7 +1,7 @@
 /** Goal: conditions give the values and bounds of the last release. This also guards the private members of the CEL library. */
 import { assert, assertEquals } from "@std/assert";
-import * as expressions from "../../lib/records/pipeline/expression.ts";
-import * as readers from "../../lib/records/pipeline/record_reader.ts";
+import * as expressions from "../../lib/core/topology/expressions/expression.ts";
+import * as readers from "../../lib/core/topology/record_reader.ts";
 import * as views from "../../proto/record_view.ts";
 import { viewOf } from "../fixtures/flow/pipelines.ts";
 import {

@@ -6,18 +6,18 @@ import { assert, assertEquals } from "@std/assert";
 import type { Root, Type } from "protobufjs";
 import type { Random } from "../../lib/base/random.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
-import { decodeAnswer } from "../../lib/metadata/state/answer.ts";
+import { decodeAnswer } from "../../lib/core/cluster/state/answer.ts";
 import {
   decodeCommand,
   encodeCommand,
-} from "../../lib/metadata/state/command.ts";
+} from "../../lib/core/cluster/state/command.ts";
 import {
   commandLevel,
   type CommandPart,
   levelOf,
   previousRelease,
-} from "../../lib/metadata/state/command_levels.ts";
-import { State } from "../../lib/metadata/state/state.ts";
+} from "../../lib/core/cluster/state/command_levels.ts";
+import { State } from "../../lib/core/cluster/state/state.ts";
 import type { SaveCheckpoint } from "../../proto/messages/state.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { codecNamed } from "../../proto/schema.ts";

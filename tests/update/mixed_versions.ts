@@ -55,7 +55,7 @@ async function run({ router, sidecar, programs }: Mix): Promise<void> {
   await push(start(programs, peer, ["source", url, `${records}`]));
   await sink.line(`stored ${records}.`);
 
-  const pod = await start(sidecar, "lib/sidecar/main.ts", [], {
+  const pod = await start(sidecar, "lib/cli/sidecar_main.ts", [], {
     SIDECAR_ID: "pod-1",
     POD_IP: "127.0.0.1",
     GRPC_PORT: "0",

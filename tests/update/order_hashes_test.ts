@@ -1,7 +1,7 @@
 /** The hash of a record chooses its replica, so routers of two versions must agree on it. */
 import { assertEquals } from "@std/assert";
 import { pathToFileURL } from "node:url";
-import { RecordBuffer } from "../../lib/records/flow/record_buffer.ts";
+import { RecordBuffer } from "../../lib/core/flow/record_buffer.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { Releases } from "../fixtures/flow/record_buffers.ts";

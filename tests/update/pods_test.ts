@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { AckStatus, AdminClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { tokenKey } from "../../lib/net/access/tokens_file.ts";
+import { tokenKey } from "../../lib/core/net/access/tokens_file.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import {
@@ -57,7 +57,7 @@ function podOf(stack: AsyncDisposableStack, flags: readonly string[]) {
     async start(version: ServerProcessOptions): Promise<void> {
       sidecar?.signal("SIGTERM");
       assertEquals(await sidecar?.ended() ?? 0, 0);
-      const script = "lib/sidecar/main.ts";
+      const script = "lib/cli/sidecar_main.ts";
       sidecar = stack.use(new ServerProcess(args, { ...version, script }));
       await sidecar.url();
     },

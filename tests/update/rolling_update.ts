@@ -16,7 +16,7 @@ import {
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { BackupClient } from "../../clients/backup_client.ts";
-import { BackupReader } from "../../lib/metadata/backup/backup_format.ts";
+import { BackupReader } from "../../lib/core/cluster/backup/backup_format.ts";
 import {
   lastRelease,
   packageOf,

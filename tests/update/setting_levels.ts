@@ -4,13 +4,16 @@
  */
 import { assertEquals } from "@std/assert";
 import type { Root } from "protobufjs";
-import { builtins } from "../../lib/builtin/connectors.ts";
-import { readOptions } from "../../lib/builtin/connector_options.ts";
-import type { NamedConnector } from "../../lib/connector/defined_options.ts";
-import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
-import { commandLevel } from "../../lib/metadata/state/command_levels.ts";
-import { Plan } from "../../lib/plan/plan.ts";
-import { Faults } from "../../lib/records/pipeline/faults.ts";
+import { builtins } from "../../lib/connectors/connectors.ts";
+import { readOptions } from "../../lib/connectors/connector_options.ts";
+import type { NamedConnector } from "../../lib/connectors/shared/contract/defined_options.ts";
+import {
+  namesOf,
+  rolesOf,
+} from "../../lib/connectors/shared/contract/definition.ts";
+import { commandLevel } from "../../lib/core/cluster/state/command_levels.ts";
+import { Plan } from "../../lib/pipelines/plan/plan.ts";
+import { Faults } from "../../lib/core/topology/faults.ts";
 import { StageType } from "../../proto/messages/router.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { configCodec } from "../fixtures/flow/pipelines.ts";
@@ -23,7 +26,7 @@ import {
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
 
-const levelsFile = "lib/plan/pipeline_level.ts";
+const levelsFile = "lib/pipelines/plan/pipeline_level.ts";
 
 const stageTypes = {
   source: StageType.Source,

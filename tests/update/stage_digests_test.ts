@@ -1,9 +1,9 @@
 /** A router passes a call to another one only if both have the same digest of the stage, also during an update. */
 import { assert, assertEquals } from "@std/assert";
 import { pathToFileURL } from "node:url";
-import { digestOf } from "../../lib/hosting/placement/stage_digest.ts";
-import { hostedStages } from "../../lib/plan/hosted_stages.ts";
-import { Plan } from "../../lib/plan/plan.ts";
+import { digestOf } from "../../lib/router/hosting/placement/stage_digest.ts";
+import { hostedStages } from "../../lib/pipelines/plan/hosted_stages.ts";
+import { Plan } from "../../lib/pipelines/plan/plan.ts";
 import { ErrorPolicy } from "../../proto/messages/router.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {

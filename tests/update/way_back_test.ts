@@ -111,7 +111,7 @@ async function startPod(
         ...["--sidecar-id", "pod", "--cluster-endpoint", routers.urls.join()],
         ...["--listen-host", "127.0.0.1", "--grpc-port", `${port}`],
         ...["--local-services", parts.map(({ services }) => services).join()],
-      ], { ...version, script: "lib/sidecar/main.ts" }),
+      ], { ...version, script: "lib/cli/sidecar_main.ts" }),
     );
   let sidecar = start(released);
   const url = await sidecar.url();

@@ -14,6 +14,7 @@ import { Site } from "./site.ts";
 import { editSteps, harmlessSteps, riskySteps } from "./steps.ts";
 import { Team } from "./team.ts";
 import { faultsOf } from "./verdict.ts";
+import { exportedFile } from "../fixtures/package/exported_file.ts";
 
 export interface Year {
   readonly seed: number;
@@ -82,9 +83,9 @@ async function unlessStalled(
 
 async function setUp(year: Year, stack: AsyncDisposableStack): Promise<Team> {
   const home = year.release && await packageOf(year.release);
-  const root = home ?? import.meta.resolve("../../");
+  const root = home ?? `${import.meta.dirname}/../../`;
   const library = await import(`${root}mod.ts`);
-  const kit: typeof Kit = await import(`${root}lib/connector/connector.ts`);
+  const kit: typeof Kit = await import(exportedFile(root, "./connector"));
   const books = new Books(stack.use(await PostgresServer.start()));
   await books.open();
   const store = await kit.serveSink(

@@ -6,8 +6,8 @@
  */
 export { Code, ConveyorError } from "../../base/errors.ts";
 export { configureLog } from "../../base/log.ts";
-export type { ConnectOptions } from "../../net/channel_options.ts";
-export type { CallOptions } from "../../net/transport.ts";
+export type { ConnectOptions } from "../../core/net/channel_options.ts";
+export type { CallOptions } from "../../core/net/transport.ts";
 export type {
   ConveyorRecord,
   ReceivedRecord,
@@ -43,7 +43,7 @@ export {
   serveTransform,
   ServiceType,
   testRecord,
-} from "../../connector/connector.ts";
+} from "../../sdk/mod.ts";
 export type {
   ConnectorOptions,
   CursorSource,
@@ -63,4 +63,4 @@ export type {
   TransformContext,
   TransformHandlers,
   TransformOptions,
-} from "../../connector/connector.ts";
+} from "../../sdk/mod.ts";

@@ -3,7 +3,7 @@
  * Finds the stage that late records wait for: a stage that fails, or that limits the pipeline. A stage that hangs
  * reports no limit. The cause is then the last stage with a backlog.
  */
-import { backlogCalls, stageQueueRecords } from "../../records/limits.ts";
+import { backlogCalls, stageQueueRecords } from "../../core/limits.ts";
 import { blameMs } from "./limits.ts";
 import type { EdgeRow, StageRow } from "./types.ts";
 

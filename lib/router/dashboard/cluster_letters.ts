@@ -7,8 +7,8 @@ import type {
 } from "../../../proto/messages/dead_letters.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
-import type { Reach } from "../../net/access/reach.ts";
-import { failed } from "../../net/access/shown_answers.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
+import { failed } from "../../core/net/access/shown_answers.ts";
 import {
   filtersOf,
   onRouters,

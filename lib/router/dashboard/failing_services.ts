@@ -5,11 +5,11 @@ import type { Sidecar } from "../../../proto/messages/state.ts";
 import {
   outlineOf,
   type StageOutline,
-} from "../../metadata/state/pipeline_outline.ts";
-import { selectServices } from "../../metadata/state/selection.ts";
-import type { State } from "../../metadata/state/state.ts";
-import { troubleWithoutWords } from "../../net/access/service_words.ts";
-import { shownIds } from "../../plan/shown_ids.ts";
+} from "../../core/cluster/state/pipeline_outline.ts";
+import { selectServices } from "../../core/cluster/state/selection.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import { troubleWithoutWords } from "../../core/net/access/service_words.ts";
+import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 import { serviceTypeText } from "./service_uses.ts";
 import type { PipelineList } from "./shown_parts.ts";
 import type { StageTraffic, Traffic } from "./traffic.ts";

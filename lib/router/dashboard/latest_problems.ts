@@ -1,7 +1,7 @@
 /** The cluster's list of problems, shared by all browsers. The routers are asked only while a browser watches. */
 import type { ProblemReport } from "../../../proto/messages/router.ts";
 import type { Clock } from "../../base/clock.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
 
 /** With an older list of problems, a frame waits for a new one. */
 export const problemsAgeMsMax = 5_000;

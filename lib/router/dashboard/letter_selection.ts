@@ -8,12 +8,12 @@ import { abortable } from "../../base/abortable.ts";
 import { messageOf } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { msOf } from "../../base/wire_time.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
 import {
   shownSentence,
   withheldSentence,
-} from "../../net/access/shown_sentences.ts";
-import { plainSearch } from "../letters/cluster_letter_handler.ts";
+} from "../../core/net/access/shown_sentences.ts";
+import { plainSearch } from "../dead_letters/cluster_letter_handler.ts";
 import type { Processes } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { ReasonGroup } from "./types.ts";

@@ -4,7 +4,7 @@
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
 
 /** Open live streams. Further ones are refused. */
 export const streamsMax = 100;

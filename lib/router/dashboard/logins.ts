@@ -4,9 +4,9 @@
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import type { Access } from "../../net/access/access.ts";
-import { readerRoles } from "../../net/access/roles.ts";
-import type { Caller } from "../../net/access/tokens_file.ts";
+import type { Access } from "../../core/net/access/access.ts";
+import { readerRoles } from "../../core/net/access/roles.ts";
+import type { Caller } from "../../core/net/access/tokens_file.ts";
 import { isLoopback } from "../../base/address_forms.ts";
 import type { Session } from "./types.ts";
 

@@ -2,7 +2,7 @@
 import type { TailResponse } from "../../../proto/messages/tail.ts";
 import { recordTailService } from "../../../proto/services.ts";
 import { messageOf } from "../../base/errors.ts";
-import type { CallContext } from "../../net/rpc/handler.ts";
+import type { CallContext } from "../../core/net/rpc/handler.ts";
 import { shownBytes } from "./cluster_letters.ts";
 import type { OwnRouter } from "./processes.ts";
 import type { Query } from "./query.ts";

@@ -4,17 +4,17 @@
  */
 import { type Stage, StageType } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
-import { edgeText } from "../../plan/condition_text.ts";
-import { configOf } from "../../plan/stored_plan.ts";
+import { edgeText } from "../../pipelines/plan/condition_text.ts";
+import { configOf } from "../../pipelines/plan/stored_plan.ts";
 import {
   bufferEdges,
   withBufferStages,
-} from "../../records/pipeline/buffer_stages.ts";
+} from "../../core/topology/buffer_stages.ts";
 import { layoutOf } from "./graph_layout.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
-import { shownConfig } from "../../plan/shown_ids.ts";
-import { pollsBy } from "../../records/pipeline/function_settings.ts";
+import { shownConfig } from "../../pipelines/plan/shown_ids.ts";
+import { pollsBy } from "../../core/topology/function_settings.ts";
 
 export interface PipelineShape
   extends Pick<PipelineGraph, "description" | "buffer" | "layout"> {

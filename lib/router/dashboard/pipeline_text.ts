@@ -5,15 +5,15 @@ import { writeForm } from "../../../clients/forms/write_form.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { versionAt } from "../../metadata/state/history.ts";
-import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
-import type { State } from "../../metadata/state/state.ts";
-import { withoutSecrets } from "../../plan/hidden_secrets.ts";
-import { configOf } from "../../plan/stored_plan.ts";
+import { versionAt } from "../../core/cluster/state/history.ts";
+import { storedConfig } from "../../core/cluster/state/pipeline_outline.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import { withoutSecrets } from "../../pipelines/plan/hidden_secrets.ts";
+import { configOf } from "../../pipelines/plan/stored_plan.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { Query } from "./query.ts";
 import type { PipelineText, Session } from "./types.ts";
-import { shownConfig, storedIds } from "../../plan/shown_ids.ts";
+import { shownConfig, storedIds } from "../../pipelines/plan/shown_ids.ts";
 
 const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 

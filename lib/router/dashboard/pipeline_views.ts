@@ -3,20 +3,26 @@ import type { ListedProblem } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { ownEntry } from "../../base/own_entry.ts";
-import { changeText, earlierVersions } from "../../metadata/state/history.ts";
-import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import type { State } from "../../metadata/state/state.ts";
-import type { Reach } from "../../net/access/reach.ts";
-import { pathsOf } from "../../plan/mirror_paths.ts";
-import { configOf, hostedPlans } from "../../plan/stored_plan.ts";
-import { progressName } from "../../records/flow/admission/progress_name.ts";
+import {
+  changeText,
+  earlierVersions,
+} from "../../core/cluster/state/history.ts";
+import { hostedName } from "../../core/cluster/state/pipeline_outline.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
+import { pathsOf } from "../../pipelines/plan/mirror_paths.ts";
+import { configOf, hostedPlans } from "../../pipelines/plan/stored_plan.ts";
+import { progressName } from "../../core/flow/admission/progress_name.ts";
 import {
   readerSuffix,
   writerSuffix,
-} from "../../records/pipeline/buffer_stages.ts";
-import { copyReports } from "../../hosting/stages/copy_reports.ts";
-import { type OpenGaps, openGaps } from "../../hosting/stages/open_gaps.ts";
-import { sentenceFor, shownProcess } from "../../net/access/shown_sentences.ts";
+} from "../../core/topology/buffer_stages.ts";
+import { copyReports } from "../hosting/stages/copy_reports.ts";
+import { type OpenGaps, openGaps } from "../hosting/stages/open_gaps.ts";
+import {
+  sentenceFor,
+  shownProcess,
+} from "../../core/net/access/shown_sentences.ts";
 import { worstOf } from "./banner.ts";
 import { causesOf } from "./blame.ts";
 import { rowsMax } from "./limits.ts";
@@ -35,7 +41,7 @@ import type {
   Reason,
   Totals,
 } from "./types.ts";
-import { shownIds, storedIds } from "../../plan/shown_ids.ts";
+import { shownIds, storedIds } from "../../pipelines/plan/shown_ids.ts";
 
 /** Pipelines that the overview draws. Further ones are rows of a table. */
 const overviewGraphsMax = 4;

@@ -27,17 +27,21 @@ import {
   routerCallee,
   type RouterPlace,
   sidecarCallee,
-} from "../../metadata/consensus/other_routers.ts";
-import type { CallContext } from "../../net/rpc/handler.ts";
-import type { Reach } from "../../net/access/reach.ts";
-import type { ConnectOptions } from "../../net/channel_options.ts";
-import { runningPlaces } from "../../metadata/state/sidecar_reach.ts";
-import { type Callee, ChannelPool, urlOf } from "../../net/channel_pool.ts";
+} from "../../core/cluster/consensus/other_routers.ts";
+import type { CallContext } from "../../core/net/rpc/handler.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
+import type { ConnectOptions } from "../../core/net/channel_options.ts";
+import { runningPlaces } from "../../core/cluster/state/sidecar_reach.ts";
+import {
+  type Callee,
+  ChannelPool,
+  urlOf,
+} from "../../core/net/channel_pool.ts";
 import type { ClusterProblems } from "../problems/cluster_problems.ts";
-import type { AdminHandler } from "../handlers/admin_handler.ts";
-import { dataPlaneService } from "../handlers/data_plane_handler.ts";
-import type { TailHandler } from "../handlers/tail_handler.ts";
-import type { ClusterLetterHandler } from "../letters/cluster_letter_handler.ts";
+import type { AdminHandler } from "../handlers/admin/admin_handler.ts";
+import { dataPlaneService } from "../handlers/source/data_plane_handler.ts";
+import type { TailHandler } from "../handlers/admin/tail_handler.ts";
+import type { ClusterLetterHandler } from "../dead_letters/cluster_letter_handler.ts";
 
 /** Time for a router or sidecar to answer. Then the figures leave it out, and the page says so. */
 const surveyTimeoutMs = 1_500;

@@ -1,8 +1,8 @@
 /** Holds one request of the dashboard to the names that the token of its login is limited to. */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { NamePatterns } from "../../base/name_patterns.ts";
-import type { Guard } from "../../net/access/guard.ts";
-import { Reach } from "../../net/access/reach.ts";
+import type { Guard } from "../../core/net/access/guard.ts";
+import { Reach } from "../../core/net/access/reach.ts";
 import type { Query } from "./query.ts";
 import { refusalOf, type Route } from "./route_names.ts";
 import type { Session } from "./types.ts";

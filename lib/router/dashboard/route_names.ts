@@ -4,8 +4,8 @@
  * of these names. The dashboard serves no route without a row, and refuses a view without a row to a limited login.
  */
 import { ownEntry } from "../../base/own_entry.ts";
-import { outOfReach } from "../../net/access/method_names.ts";
-import type { NameKind, Reach } from "../../net/access/reach.ts";
+import { outOfReach } from "../../core/net/access/method_names.ts";
+import type { NameKind, Reach } from "../../core/net/access/reach.ts";
 import type { Query } from "./query.ts";
 
 /** By the name of a parameter. A parameter with `?` may be empty. */

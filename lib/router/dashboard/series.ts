@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** The figures of one stage, one pipeline or the cluster: now, and over the last hour. */
-import { quantileMs } from "../../monitor/histogram.ts";
+import { quantileMs } from "../../core/monitoring/histogram.ts";
 import { Rate } from "./rate.ts";
 import type { Amount, Figures, Point, Trend } from "./types.ts";
 

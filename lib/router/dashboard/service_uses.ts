@@ -6,9 +6,9 @@ import {
 } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { quote } from "../../base/errors.ts";
-import { selectedBy } from "../../plan/selected_services.ts";
-import { shownId } from "../../plan/shown_ids.ts";
-import { configOf } from "../../plan/stored_plan.ts";
+import { selectedBy } from "../../pipelines/plan/selected_services.ts";
+import { shownId } from "../../pipelines/plan/shown_ids.ts";
+import { configOf } from "../../pipelines/plan/stored_plan.ts";
 import type { PipelineList } from "./shown_parts.ts";
 import type { StageTraffic, Traffic } from "./traffic.ts";
 

@@ -1,8 +1,8 @@
 // Pure
 /** The part of the state and of a survey that a login may see. Without a reach, each function returns its input. */
 import type { Sidecar } from "../../../proto/messages/state.ts";
-import type { PipelinesView } from "../../metadata/state/pipelines.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import type { PipelinesView } from "../../core/cluster/state/pipelines.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
 import type { Survey } from "./survey.ts";
 import type { StageTraffic } from "./traffic.ts";
 import type { Figures, Trend } from "./types.ts";

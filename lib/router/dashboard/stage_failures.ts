@@ -7,16 +7,16 @@ import {
   messageOf,
   quote,
 } from "../../base/errors.ts";
-import type { State } from "../../metadata/state/state.ts";
-import { storedIds } from "../../plan/shown_ids.ts";
-import { recentErrorsMax } from "../../records/limits.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import { storedIds } from "../../pipelines/plan/shown_ids.ts";
+import { recentErrorsMax } from "../../core/limits.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
-import type { Reach } from "../../net/access/reach.ts";
-import { stageErrors } from "../../net/access/shown_answers.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
+import { stageErrors } from "../../core/net/access/shown_answers.ts";
 import {
   shownProcess,
   shownSentence,
-} from "../../net/access/shown_sentences.ts";
+} from "../../core/net/access/shown_sentences.ts";
 import { shownBytes, shownFields } from "./cluster_letters.ts";
 import { reasonsMax } from "./limits.ts";
 import type { Processes } from "./processes.ts";

@@ -5,18 +5,18 @@
 import type { RouterActivity } from "../../../proto/messages/sidecar.ts";
 import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
-import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
-import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import { outlineOf } from "../../core/cluster/state/pipeline_outline.ts";
+import type { PipelinesView } from "../../core/cluster/state/pipelines.ts";
 import {
   readerSuffix,
   writerSuffix,
-} from "../../records/pipeline/buffer_stages.ts";
+} from "../../core/topology/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
 import { pointMs, surveyMs } from "./limits.ts";
 import type { Process } from "./processes.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup, Trend } from "./types.ts";
-import { shownIds } from "../../plan/shown_ids.ts";
+import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 
 /** Time between surveys of the largest clusters. */
 const surveyMsMax = 30_000;

@@ -11,13 +11,13 @@ import { ownEntry } from "../../base/own_entry.ts";
 import {
   readerSuffix,
   writerSuffix,
-} from "../../records/pipeline/buffer_stages.ts";
-import { reasonText } from "../../records/flow/limit/limit_reason.ts";
-import { RecentErrors } from "../../records/flow/recent_errors.ts";
+} from "../../core/topology/buffer_stages.ts";
+import { reasonText } from "../../core/flow/limit/limit_reason.ts";
+import { RecentErrors } from "../../core/flow/recent_errors.ts";
 import type { Related } from "../../../proto/messages/common.ts";
 import { mergedRelated } from "../../base/related.ts";
 import { pointMs, reasonsMax } from "./limits.ts";
-import { fillIn } from "../../hosting/stages/buffer_fills.ts";
+import { fillIn } from "../hosting/stages/buffer_fills.ts";
 import { Rate } from "./rate.ts";
 import { Series } from "./series.ts";
 import type { Fill } from "./types.ts";

@@ -3,7 +3,7 @@
 import {
   errorWithoutWords,
   troubleWithoutWords,
-} from "../../net/access/service_words.ts";
+} from "../../core/net/access/service_words.ts";
 import type { PipelineGraph, View } from "./types.ts";
 
 /** The view of services mixes errors with other texts, so it leaves out the words itself. */

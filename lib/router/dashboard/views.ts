@@ -8,20 +8,20 @@ import type { Sidecar } from "../../../proto/messages/state.ts";
 import { hostInUrl } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { ConveyorError, invalidArgument } from "../../base/errors.ts";
-import type { RouterPlace } from "../../metadata/consensus/other_routers.ts";
+import type { RouterPlace } from "../../core/cluster/consensus/other_routers.ts";
 import {
   positionPage,
   sequenceAfter,
-} from "../../metadata/state/position_page.ts";
-import type { State } from "../../metadata/state/state.ts";
-import type { RegisteredService } from "../../metadata/state/types.ts";
-import type { Reach } from "../../net/access/reach.ts";
+} from "../../core/cluster/state/position_page.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import type { RegisteredService } from "../../core/cluster/state/types.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
 import {
   errorWithoutWords,
   problemsWithoutWords,
-} from "../../net/access/service_words.ts";
-import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
-import { shownIds } from "../../plan/shown_ids.ts";
+} from "../../core/net/access/service_words.ts";
+import { cursorsInWords } from "../hosting/stages/replicated_cursors.ts";
+import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 import { bannerOf } from "./banner.ts";
 import { FailingServices } from "./failing_services.ts";
 import type { ProblemLists } from "./latest_problems.ts";

@@ -13,17 +13,17 @@ import { systemClock } from "../../base/clock.ts";
 import { messageOf, quote } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { pause } from "../../base/pause.ts";
-import { askMs } from "../../hosting/placement/limits.ts";
-import type { Peers } from "../../hosting/placement/peers.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import type { ChannelPool } from "../../net/channel_pool.ts";
+import { askMs } from "../hosting/placement/limits.ts";
+import type { Peers } from "../hosting/placement/peers.ts";
+import type { ReplicatedState } from "../../core/cluster/consensus/replicated_state.ts";
+import type { ChannelPool } from "../../core/net/channel_pool.ts";
 import type {
   GroupsPort,
   InstanceRequest,
   PickedMember,
   ServiceDirectory,
   ServiceInstance,
-} from "../../records/flow/ports.ts";
+} from "../../core/flow/ports.ts";
 import { relatedNames } from "../../base/related.ts";
 import { OpenCalls } from "./open_calls.ts";
 import { GroupOwners, type Owner, waitFor } from "./group_owners.ts";

@@ -1,6 +1,6 @@
 /** The calls of this router to members of groups. */
 import type { GroupCall } from "../../../proto/messages/placement.ts";
-import type { ServiceInstance } from "../../records/flow/ports.ts";
+import type { ServiceInstance } from "../../core/flow/ports.ts";
 
 export class OpenCalls {
   readonly #open: Set<{ groupId: string; call: GroupCall }> = new Set();

@@ -1,6 +1,6 @@
 /** Says who made a change: in the log of the router that took the call, and in the history. */
 import { log, type LogFields } from "../../base/log.ts";
-import type { CallContext } from "../../net/rpc/handler.ts";
+import type { CallContext } from "../../core/net/rpc/handler.ts";
 
 /** Length of the author of a change. A longer one is cut. */
 const authorCharsMax = 200;

@@ -5,7 +5,7 @@ import {
   leaseTtlMsMax,
   leaseTtlMsMin,
   leaseTtlPerHeartbeat,
-} from "../../metadata/limits.ts";
+} from "../../core/cluster/limits.ts";
 import { serviceHeartbeatMs } from "../limits.ts";
 import { msOf } from "../../base/wire_time.ts";
 

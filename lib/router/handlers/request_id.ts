@@ -5,7 +5,7 @@ import {
   requestIdBytes,
   requestIdKey,
 } from "../../base/metadata_keys.ts";
-import type { CallContext } from "../../net/rpc/handler.ts";
+import type { CallContext } from "../../core/net/rpc/handler.ts";
 
 /** The id from the caller, or a new random one. */
 export function requestIdOf({ metadata }: CallContext): Uint8Array {

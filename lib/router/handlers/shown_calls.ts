@@ -5,22 +5,22 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { PipelineStatus } from "../../../proto/messages/router.ts";
 import { ConveyorError, quote } from "../../base/errors.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import type { PipelinesView } from "../../metadata/state/pipelines.ts";
-import { isMirror } from "../../mirror/options.ts";
-import type { Metric, MetricSource } from "../../monitor/sample.ts";
-import type { CallContext } from "../../net/rpc/handler.ts";
+import type { ReplicatedState } from "../../core/cluster/consensus/replicated_state.ts";
+import type { PipelinesView } from "../../core/cluster/state/pipelines.ts";
+import { isMirror } from "../../connectors/shared/mirror/options.ts";
+import type { Metric, MetricSource } from "../../core/monitoring/sample.ts";
+import type { CallContext } from "../../core/net/rpc/handler.ts";
 import {
   Ids,
   shownIds,
   storedIds,
   storedSourceId,
-} from "../../plan/shown_ids.ts";
-import type { ClusterTraces } from "../cluster_traces.ts";
-import type { CheckpointHandler } from "./checkpoint_handler.ts";
-import type { TailHandler } from "./tail_handler.ts";
-import type { Plan } from "../../plan/plan.ts";
-import { meantSource } from "../../plan/rewind_checks.ts";
+} from "../../pipelines/plan/shown_ids.ts";
+import type { ClusterTraces } from "../status/cluster_traces.ts";
+import type { CheckpointHandler } from "./checkpoint/checkpoint_handler.ts";
+import type { TailHandler } from "./admin/tail_handler.ts";
+import type { Plan } from "../../pipelines/plan/plan.ts";
+import { meantSource } from "../../pipelines/plan/checks/rewind_checks.ts";
 
 /** A restore replaces the parts of the state, so they are read at each call. */
 export interface HasPipelines {

@@ -1,9 +1,9 @@
 /** Computes the status of a stage for operators, from one process or from several. */
-import type { Failure } from "../../records/flow/failure.ts";
+import type { Failure } from "../../core/flow/failure.ts";
 import type {
   PipelineReport,
   StageReport,
-} from "../../records/flow/front/flow_report.ts";
+} from "../../core/flow/front/flow_report.ts";
 import type { StageStatus } from "../../../proto/messages/router.ts";
 import type { StageActivities } from "../../../proto/messages/sidecar.ts";
 import { mergedRelated } from "../../base/related.ts";

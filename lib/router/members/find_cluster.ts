@@ -8,15 +8,15 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import { foundingId } from "../../metadata/consensus/lineage.ts";
-import { commandLevel } from "../../metadata/state/command_levels.ts";
-import { holdDirectory } from "../../metadata/store/held_directory.ts";
-import { StorageError } from "../../metadata/store/storage_error.ts";
-import { storedIdentity } from "../../metadata/store/stored_identity.ts";
-import { guardedServer } from "../../net/access/guarded_server.ts";
+import { foundingId } from "../../core/cluster/consensus/lineage.ts";
+import { commandLevel } from "../../core/cluster/state/command_levels.ts";
+import { holdDirectory } from "../../core/cluster/store/held_directory.ts";
+import { StorageError } from "../../core/cluster/store/storage_error.ts";
+import { storedIdentity } from "../../core/cluster/store/stored_identity.ts";
+import { guardedServer } from "../../core/net/access/guarded_server.ts";
 import { putAside } from "../recovery/aside.ts";
 import { waitingWordMs } from "../limits.ts";
-import { firstState, joinedAs, type Membership } from "../membership.ts";
+import { firstState, joinedAs, type Membership } from "./membership.ts";
 import {
   ownAddressOf,
   type ResolvedRouterOptions,

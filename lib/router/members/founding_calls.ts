@@ -2,9 +2,9 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Method } from "../../../proto/service.ts";
 import { foundingService } from "../../../proto/services.ts";
-import type { ConnectOptions } from "../../net/channel_options.ts";
-import { openChannel } from "../../net/late_channel.ts";
-import { optionsFor } from "../../net/options_for.ts";
+import type { ConnectOptions } from "../../core/net/channel_options.ts";
+import { openChannel } from "../../core/net/late_channel.ts";
+import { optionsFor } from "../../core/net/options_for.ts";
 import type { FoundingPort } from "./greeting.ts";
 
 /** Time for a router to answer a greeting, and for the leader to take a router in. Then the router asks again. */

@@ -2,20 +2,20 @@
  * Says what only one router has: dead letters without a spare, and the local files of stages. The answer comes from the
  * replicated state, so every router can give it, also when that router is away.
  */
-import type { StageName } from "../../connector/contract.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { hostedCountIn } from "../../metadata/state/pipeline_outline.ts";
-import type { NodeIdentity } from "../../metadata/store/store.ts";
-import { hostedStages } from "../../plan/hosted_stages.ts";
-import { keepsFiles, placingOf } from "../../plan/placement.ts";
-import { storedPlan } from "../../plan/stored_plan.ts";
-import { lettersText, reportsPrefix } from "../letters/letter_reports.ts";
-import { lettersOnlyAt, orphansPrefix } from "../letters/orphan_lots.ts";
+import type { StageName } from "../../connectors/shared/contract/contract.ts";
+import type { ReplicatedState } from "../../core/cluster/consensus/replicated_state.ts";
+import { hostedCountIn } from "../../core/cluster/state/pipeline_outline.ts";
+import type { NodeIdentity } from "../../core/cluster/store/store.ts";
+import { hostedStages } from "../../pipelines/plan/hosted_stages.ts";
+import { keepsFiles, placingOf } from "../../pipelines/plan/placement.ts";
+import { storedPlan } from "../../pipelines/plan/stored_plan.ts";
+import { lettersText, reportsPrefix } from "../dead_letters/letter_reports.ts";
+import { lettersOnlyAt, orphansPrefix } from "../dead_letters/orphan_lots.ts";
 import { keptNamesMax } from "../limits.ts";
 import {
   notesPrefix,
   writtenFiles,
-} from "../../hosting/placement/written_files.ts";
+} from "../hosting/placement/written_files.ts";
 
 /** Of the checkpoints that say what the routers have. A restore changes no router's disk, so it keeps them. */
 export const keptPrefixes: string[] = [

@@ -1,9 +1,12 @@
 /** Keeps a router alone while a pipeline has a buffer on its disk. Another member could not read those records. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { hasLocalBuffer, toSharedBuffer } from "../../plan/buffer_checks.ts";
-import { shownId } from "../../plan/shown_ids.ts";
-import { hostedPlans } from "../../plan/stored_plan.ts";
+import type { ReplicatedState } from "../../core/cluster/consensus/replicated_state.ts";
+import {
+  hasLocalBuffer,
+  toSharedBuffer,
+} from "../../pipelines/plan/checks/buffer_checks.ts";
+import { shownId } from "../../pipelines/plan/shown_ids.ts";
+import { hostedPlans } from "../../pipelines/plan/stored_plan.ts";
 import { keptNamesMax } from "../limits.ts";
 
 /** A cluster that has got such a pipeline from a backup does not run it, and can still replace its members. */

@@ -4,9 +4,9 @@
  * preferred, because a scale-down takes the other routers away together. A vote moves in two steps,
  * first to the new voter and then from the old one, so the cluster never has fewer voters for it.
  */
-import type { Member } from "../../metadata/consensus/members.ts";
-import { removedMembersMax } from "../../metadata/limits.ts";
-import type { ConfChangeSingle } from "../../metadata/raft/types.ts";
+import type { Member } from "../../core/cluster/consensus/members.ts";
+import { removedMembersMax } from "../../core/cluster/limits.ts";
+import type { ConfChangeSingle } from "../../core/cluster/raft/types.ts";
 
 /** A present member, as the leader sees it. */
 export interface Standing {

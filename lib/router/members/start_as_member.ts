@@ -5,13 +5,13 @@
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { otherRouters } from "../../metadata/consensus/other_routers.ts";
-import { OtherHistoryError } from "../../metadata/consensus/refusal.ts";
+import { otherRouters } from "../../core/cluster/consensus/other_routers.ts";
+import { OtherHistoryError } from "../../core/cluster/consensus/refusal.ts";
 import { giveUpHistory } from "../recovery/aside.ts";
-import { type Membership, membershipOf } from "../membership.ts";
+import { type Membership, membershipOf } from "./membership.ts";
 import { ownAddressOf, type ResolvedRouterOptions } from "../router_options.ts";
-import type { StartedNode } from "../start_node.ts";
-import { reportOf } from "../letters/letter_reports.ts";
+import type { StartedNode } from "../start/start_node.ts";
+import { reportOf } from "../dead_letters/letter_reports.ts";
 import { findCluster, isShutOut, seatOf } from "./find_cluster.ts";
 import { keptBy } from "./kept.ts";
 import { requireRoomForMember } from "./local_buffers.ts";

@@ -9,16 +9,16 @@ import type {
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { log } from "../../base/log.ts";
-import type { Member } from "../../metadata/consensus/members.ts";
-import { tooOld } from "../../metadata/consensus/command_level.ts";
-import type { Metadata } from "../../metadata/consensus/metadata.ts";
-import { notLeader } from "../../metadata/consensus/not_leader.ts";
-import type { ConfChangeSingle } from "../../metadata/raft/types.ts";
+import type { Member } from "../../core/cluster/consensus/members.ts";
+import { tooOld } from "../../core/cluster/consensus/command_level.ts";
+import type { Metadata } from "../../core/cluster/consensus/metadata.ts";
+import { notLeader } from "../../core/cluster/consensus/not_leader.ts";
+import type { ConfChangeSingle } from "../../core/cluster/raft/types.ts";
 import type {
   ClusterMetadata,
   LeavingPort,
-} from "../handlers/cluster_handler.ts";
-import { quorumRefusal } from "../handlers/quorum_refusal.ts";
+} from "../handlers/cluster/cluster_handler.ts";
+import { quorumRefusal } from "../handlers/cluster/quorum_refusal.ts";
 import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
 import { isSameAddress } from "../recovery/move_step.ts";
 import type { Seat } from "./greeting.ts";

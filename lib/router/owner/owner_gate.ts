@@ -8,21 +8,27 @@ import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { ownerKey } from "../../base/metadata_keys.ts";
-import { defaultGrantIn } from "../../hosting/stages/default_grants.ts";
-import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
-import type { PeerRuns } from "../../metadata/consensus/peer_runs.ts";
-import { bearerOf } from "../../net/access/access.ts";
-import { digestOf } from "../../net/access/owner_file.ts";
-import { type OwnerNeed, ownerNeeds } from "../../net/access/owner_methods.ts";
-import { isRouterSecret } from "../../net/access/router_secret.ts";
-import { answerWithoutWords, wholeOf } from "../../net/access/service_words.ts";
+import { defaultGrantIn } from "../hosting/stages/default_grants.ts";
+import type { ConnectorHost } from "../hosting/stages/remote_driver.ts";
+import type { PeerRuns } from "../../core/cluster/consensus/peer_runs.ts";
+import { bearerOf } from "../../core/net/access/access.ts";
+import { digestOf } from "../../core/net/access/owner_file.ts";
+import {
+  type OwnerNeed,
+  ownerNeeds,
+} from "../../core/net/access/owner_methods.ts";
+import { isRouterSecret } from "../../core/net/access/router_secret.ts";
+import {
+  answerWithoutWords,
+  wholeOf,
+} from "../../core/net/access/service_words.ts";
 import type {
   CallContext,
   Handlers,
   ServiceHost,
-} from "../../net/rpc/handler.ts";
-import { withoutSecrets } from "../../plan/hidden_secrets.ts";
-import { checkedPlan } from "../handlers/pipeline_checks.ts";
+} from "../../core/net/rpc/handler.ts";
+import { withoutSecrets } from "../../pipelines/plan/hidden_secrets.ts";
+import { checkedPlan } from "../handlers/admin/pipeline_checks.ts";
 import type { OwnerToken } from "./owner_token.ts";
 
 export interface OwnerGateParts {

@@ -7,9 +7,9 @@ import {
   ownerFileName,
   ownerFileText,
   ownerTrailer,
-} from "../../net/access/owner_file.ts";
-import { absoluteUrl } from "../../net/absolute_url.ts";
-import { newToken } from "../../net/access/tokens_file.ts";
+} from "../../core/net/access/owner_file.ts";
+import { absoluteUrl } from "../../core/net/absolute_url.ts";
+import { newToken } from "../../core/net/access/tokens_file.ts";
 
 export class OwnerToken {
   readonly #token = newToken();

@@ -2,11 +2,11 @@
  * Advises what to do with a source whose work is done. Its readers stop together, because the source may return, and
  * a reader that still runs would then ack its records alone.
  */
-import type { StageName } from "../../connector/contract.ts";
-import { sourceStages } from "../../metadata/state/selection.ts";
-import type { State } from "../../metadata/state/state.ts";
-import type { Finding } from "../../monitor/problems/finding.ts";
-import { shownIds } from "../../plan/shown_ids.ts";
+import type { StageName } from "../../connectors/shared/contract/contract.ts";
+import { sourceStages } from "../../core/cluster/state/selection.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import type { Finding } from "../../core/monitoring/problems/finding.ts";
+import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 import { relatedNames, relatedStep } from "../../base/related.ts";
 
 /** Pipelines in one advised command. With more, the advice describes them. */

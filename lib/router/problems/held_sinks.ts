@@ -1,10 +1,10 @@
 /** A source waits for all its sinks, so one stuck branch stops the others. This file advises how to part them. */
 import { advice } from "../../base/advice.ts";
-import type { Finding } from "../../monitor/problems/finding.ts";
-import { problemKinds } from "../../monitor/problems/kinds.ts";
-import type { PipelineRun } from "../../records/flow/pipelines/pipeline_run.ts";
-import type { StageRun } from "../../records/flow/stages/stage_run.ts";
-import { targetsOf } from "../../records/pipeline/route.ts";
+import type { Finding } from "../../core/monitoring/problems/finding.ts";
+import { problemKinds } from "../../core/monitoring/problems/kinds.ts";
+import type { PipelineRun } from "../../core/flow/pipelines/pipeline_run.ts";
+import type { StageRun } from "../../core/flow/stages/stage_run.ts";
+import { targetsOf } from "../../core/topology/route.ts";
 
 /** It serves one look for problems, because it remembers which pipelines are healthy. */
 export class HeldSinks {

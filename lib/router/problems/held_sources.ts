@@ -1,10 +1,10 @@
 /** Finds the sources that get no acks, because a stage of another pipeline is stuck with their records. */
 import { relatedNames, relatedStep } from "../../base/related.ts";
-import type { Finding } from "../../monitor/problems/finding.ts";
+import type { Finding } from "../../core/monitoring/problems/finding.ts";
 import type {
   Holder,
   SharedWaits,
-} from "../../records/flow/admission/shared_waits.ts";
+} from "../../core/flow/admission/shared_waits.ts";
 import { reachedFrom } from "./held_sinks.ts";
 import { hangs } from "./stage_finder.ts";
 

@@ -7,8 +7,8 @@
  *   "us" restarts                  it stays lost, because "shop" has 1 source
  *   "eu" or "eu-2" registers       nothing is lost
  */
-import type { SourceReplica } from "../../metadata/state/source_presence.ts";
-import { problemLookMs, sourceReturnMs } from "../../monitor/limits.ts";
+import type { SourceReplica } from "../../core/cluster/state/source_presence.ts";
+import { problemLookMs, sourceReturnMs } from "../../core/monitoring/limits.ts";
 
 /** A source can seem alive for this long after its death. A service that registers meanwhile is its successor. */
 const lateSignOfLifeMs = 2 * problemLookMs;

@@ -12,16 +12,19 @@
  * The note also has the single sources that are lost, because a stage can select several.
  */
 import type { Clock } from "../../base/clock.ts";
-import type { StageName } from "../../connector/contract.ts";
-import type { VersionNotes } from "../../hosting/stages/version_notes.ts";
-import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { StageName } from "../../connectors/shared/contract/contract.ts";
+import type { VersionNotes } from "../hosting/stages/version_notes.ts";
+import { hostedName } from "../../core/cluster/state/pipeline_outline.ts";
 import {
   type SourcePresence,
   sourcePresences,
-} from "../../metadata/state/source_presence.ts";
-import type { State } from "../../metadata/state/state.ts";
-import { sourceReturnMs } from "../../monitor/limits.ts";
-import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+} from "../../core/cluster/state/source_presence.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import { sourceReturnMs } from "../../core/monitoring/limits.ts";
+import type {
+  Finder,
+  Finding,
+} from "../../core/monitoring/problems/finding.ts";
 import { relatedNames } from "../../base/related.ts";
 import { type DoneStep, doneSteps, removal } from "./done_sources.ts";
 import { type LostSource, lostSources } from "./lost_sources.ts";

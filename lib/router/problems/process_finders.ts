@@ -2,16 +2,19 @@
 import { canBoundHttp } from "../../base/bounded_http.ts";
 import type { Clock } from "../../base/clock.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
-import { eventLastsMs } from "../../monitor/limits.ts";
-import type { Finder, Finding } from "../../monitor/problems/finding.ts";
-import { Growth } from "../../monitor/problems/growth.ts";
-import { explained } from "../../monitor/problems/usual_causes.ts";
-import type { ProcessMetrics } from "../../monitor/process_metrics.ts";
-import type { Guard } from "../../net/access/guard.ts";
-import { latestPortRefusal } from "../../net/rpc/port_bounds.ts";
-import { expiresSoon } from "../../net/tls/expiry.ts";
-import type { Flow } from "../../records/flow/front/flow.ts";
-import type { PullTroubles } from "../flow_activity.ts";
+import { eventLastsMs } from "../../core/monitoring/limits.ts";
+import type {
+  Finder,
+  Finding,
+} from "../../core/monitoring/problems/finding.ts";
+import { Growth } from "../../core/monitoring/problems/growth.ts";
+import { explained } from "../../core/monitoring/problems/usual_causes.ts";
+import type { ProcessMetrics } from "../../core/monitoring/process_metrics.ts";
+import type { Guard } from "../../core/net/access/guard.ts";
+import { latestPortRefusal } from "../../core/net/rpc/port_bounds.ts";
+import { expiresSoon } from "../../core/net/tls/expiry.ts";
+import type { Flow } from "../../core/flow/front/flow.ts";
+import type { PullTroubles } from "../status/flow_activity.ts";
 import { heldSources } from "./held_sources.ts";
 import { roomFindings } from "./room_finder.ts";
 import { stageFinder } from "./stage_finder.ts";

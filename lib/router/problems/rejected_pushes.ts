@@ -1,10 +1,10 @@
 /** Finds the producers that push although their pipeline is paused, or does not exist. */
 import type { Clock } from "../../base/clock.ts";
 import { quote } from "../../base/errors.ts";
-import type { State } from "../../metadata/state/state.ts";
-import type { Finder } from "../../monitor/problems/finding.ts";
-import { Growth } from "../../monitor/problems/growth.ts";
-import type { UntakenPushes } from "../../records/flow/untaken_pushes.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import type { Finder } from "../../core/monitoring/problems/finding.ts";
+import { Growth } from "../../core/monitoring/problems/growth.ts";
+import type { UntakenPushes } from "../../core/flow/untaken_pushes.ts";
 
 /** A push to a paused or missing pipeline stays a problem for this long. */
 const rejectedPushMs = 60_000;

@@ -1,6 +1,6 @@
 /** Finds the sources that wait for the room of other pipelines, and warns before all sources do. */
-import type { Finding } from "../../monitor/problems/finding.ts";
-import type { Crowding } from "../../records/flow/admission/crowding.ts";
+import type { Finding } from "../../core/monitoring/problems/finding.ts";
+import type { Crowding } from "../../core/flow/admission/crowding.ts";
 
 /** Pipelines that a problem names as the holders of the room for records. */
 const namedHoldersMax = 5;

@@ -1,27 +1,30 @@
 /** Finds the problems that only a router can have: those of its cluster, its stored state and its files. */
 import { systemClock } from "../../base/clock.ts";
-import { explainsLag } from "../../connector/schedule/last_run.ts";
-import { lastRunOf } from "../../hosting/stages/scheduled_sources.ts";
-import { placementTroubles } from "../../hosting/placement/excluded_routers.ts";
+import { explainsLag } from "../../connectors/shared/schedule/last_run.ts";
+import { lastRunOf } from "../hosting/stages/scheduled_sources.ts";
+import { placementTroubles } from "../hosting/placement/excluded_routers.ts";
 import {
   copyReports,
   reportingPipelines,
   unfollowedOf,
-} from "../../hosting/stages/copy_reports.ts";
-import { openGaps } from "../../hosting/stages/open_gaps.ts";
-import type { SourceLags } from "../../hosting/stages/source_lags.ts";
-import { expectedMembers } from "../../metadata/consensus/other_routers.ts";
-import { exclusionsOf } from "../../metadata/state/exclusions.ts";
-import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import type { State } from "../../metadata/state/state.ts";
-import { listed } from "../../mirror/name_list.ts";
-import { fillsOf } from "../../hosting/stages/buffer_fills.ts";
-import { oldLagMs } from "../../monitor/limits.ts";
-import type { Finder, Finding } from "../../monitor/problems/finding.ts";
-import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
-import { letterLimitOf } from "../letter_bounds.ts";
+} from "../hosting/stages/copy_reports.ts";
+import { openGaps } from "../hosting/stages/open_gaps.ts";
+import type { SourceLags } from "../hosting/stages/source_lags.ts";
+import { expectedMembers } from "../../core/cluster/consensus/other_routers.ts";
+import { exclusionsOf } from "../../core/cluster/state/exclusions.ts";
+import { hostedName } from "../../core/cluster/state/pipeline_outline.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import { listed } from "../../connectors/shared/mirror/name_list.ts";
+import { fillsOf } from "../hosting/stages/buffer_fills.ts";
+import { oldLagMs } from "../../core/monitoring/limits.ts";
+import type {
+  Finder,
+  Finding,
+} from "../../core/monitoring/problems/finding.ts";
+import type { KvDeadLetters } from "../../core/dead_letters/kv_dead_letters.ts";
+import { letterLimitOf } from "../dead_letters/letter_bounds.ts";
 import type { FilesState } from "../router_parts.ts";
-import type { StartedNode } from "../start_node.ts";
+import type { StartedNode } from "../start/start_node.ts";
 
 /** Time after which a stage's gaps are logged again. */
 const gapLogAgainMs = 600_000;

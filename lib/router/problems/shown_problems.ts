@@ -4,13 +4,13 @@ import type {
   ListedProblem,
   ProblemReport,
 } from "../../../proto/messages/router.ts";
-import type { ProblemKind } from "../../monitor/problems/kinds.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import type { ProblemKind } from "../../core/monitoring/problems/kinds.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
 import {
   shownProcess,
   shownRelated,
   shownSentence,
-} from "../../net/access/shown_sentences.ts";
+} from "../../core/net/access/shown_sentences.ts";
 
 /** The kinds without a pipeline that name no source, service or caller. */
 const healthKinds: readonly ProblemKind[] = [

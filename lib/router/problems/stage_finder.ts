@@ -1,25 +1,25 @@
 /** Finds the problems of the stages in one router or sidecar. */
 import type { Clock } from "../../base/clock.ts";
-import { eventLastsMs, oldRecordMs } from "../../monitor/limits.ts";
+import { eventLastsMs, oldRecordMs } from "../../core/monitoring/limits.ts";
 import type {
   Finder,
   Finding,
   OwnLine,
-} from "../../monitor/problems/finding.ts";
-import { Growth } from "../../monitor/problems/growth.ts";
-import { problemKinds } from "../../monitor/problems/kinds.ts";
-import { explained } from "../../monitor/problems/usual_causes.ts";
-import type { Failure } from "../../records/flow/failure.ts";
-import type { Flow } from "../../records/flow/front/flow.ts";
+} from "../../core/monitoring/problems/finding.ts";
+import { Growth } from "../../core/monitoring/problems/growth.ts";
+import { problemKinds } from "../../core/monitoring/problems/kinds.ts";
+import { explained } from "../../core/monitoring/problems/usual_causes.ts";
+import type { Failure } from "../../core/flow/failure.ts";
+import type { Flow } from "../../core/flow/front/flow.ts";
 import {
   isHeldBack,
   isSilent,
   laterStages,
-} from "../../records/flow/limit/limiting_stages.ts";
-import type { StageFacts } from "../../records/flow/limit/stage_facts.ts";
-import type { PipelineRun } from "../../records/flow/pipelines/pipeline_run.ts";
-import type { HeldRecord } from "../../records/flow/stages/held_record.ts";
-import type { StageRun } from "../../records/flow/stages/stage_run.ts";
+} from "../../core/flow/limit/limiting_stages.ts";
+import type { StageFacts } from "../../core/flow/limit/stage_facts.ts";
+import type { PipelineRun } from "../../core/flow/pipelines/pipeline_run.ts";
+import type { HeldRecord } from "../../core/flow/stages/held_record.ts";
+import type { StageRun } from "../../core/flow/stages/stage_run.ts";
 import { textOf } from "../handlers/stage_status.ts";
 import { withRelated } from "../../base/related.ts";
 import { HeldSinks } from "./held_sinks.ts";

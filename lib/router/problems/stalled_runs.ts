@@ -3,13 +3,16 @@
  * the replicated state, so neither a restart nor a move to another router makes the wait begin again.
  */
 import type { Clock } from "../../base/clock.ts";
-import type { StageName } from "../../connector/contract.ts";
-import { surelyDueMs, triggerName } from "../../connector/schedule/last_run.ts";
-import { noteIn } from "../../hosting/stages/gap_checkpoints.ts";
-import { lastRunOf } from "../../hosting/stages/scheduled_sources.ts";
-import type { State } from "../../metadata/state/state.ts";
-import type { Finder } from "../../monitor/problems/finding.ts";
-import { storedPlan } from "../../plan/stored_plan.ts";
+import type { StageName } from "../../connectors/shared/contract/contract.ts";
+import {
+  surelyDueMs,
+  triggerName,
+} from "../../connectors/shared/schedule/last_run.ts";
+import { noteIn } from "../hosting/stages/gap_checkpoints.ts";
+import { lastRunOf } from "../hosting/stages/scheduled_sources.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import type { Finder } from "../../core/monitoring/problems/finding.ts";
+import { storedPlan } from "../../pipelines/plan/stored_plan.ts";
 
 /** A run is stalled if it delivers nothing for this long, and for this many times the duration of the last run. */
 const stalledRunMs = 600_000;

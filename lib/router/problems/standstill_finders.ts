@@ -1,13 +1,13 @@
 /** Connects the finders of sources that stand still without an error to the parts of a router. */
 import { systemClock as clock } from "../../base/clock.ts";
-import type { HostedStages } from "../../hosting/stages/hosted_stages.ts";
-import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
-import type { SourceLags } from "../../hosting/stages/source_lags.ts";
-import { VersionNotes } from "../../hosting/stages/version_notes.ts";
-import type { Finder } from "../../monitor/problems/finding.ts";
-import type { Flow } from "../../records/flow/front/flow.ts";
-import type { PullSupervisor } from "../../records/pull/pull_supervisor.ts";
-import type { StartedNode } from "../start_node.ts";
+import type { HostedStages } from "../hosting/stages/hosted_stages.ts";
+import type { ConnectorHost } from "../hosting/stages/remote_driver.ts";
+import type { SourceLags } from "../hosting/stages/source_lags.ts";
+import { VersionNotes } from "../hosting/stages/version_notes.ts";
+import type { Finder } from "../../core/monitoring/problems/finding.ts";
+import type { Flow } from "../../core/flow/front/flow.ts";
+import type { PullSupervisor } from "../../core/pull/pull_supervisor.ts";
+import type { StartedNode } from "../start/start_node.ts";
 import { missingSourceFinder } from "./missing_sources.ts";
 import { stalledRunFinder } from "./stalled_runs.ts";
 

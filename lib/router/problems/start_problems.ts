@@ -1,11 +1,11 @@
 /** Starts the list of problems of a router, with its finders and its history. */
 import { systemClock as clock } from "../../base/clock.ts";
 import { systemScheduler as scheduler } from "../../base/scheduler.ts";
-import { privateFileMode } from "../../metadata/store/private_files.ts";
-import { readFile } from "../../metadata/store/replace_file.ts";
-import { ProblemHistory } from "../../monitor/problems/history.ts";
-import { ProblemList } from "../../monitor/problems/problem_list.ts";
-import { shownIds } from "../../plan/shown_ids.ts";
+import { privateFileMode } from "../../core/cluster/store/private_files.ts";
+import { readFile } from "../../core/cluster/store/replace_file.ts";
+import { ProblemHistory } from "../../core/monitoring/problems/history.ts";
+import { ProblemList } from "../../core/monitoring/problems/problem_list.ts";
+import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 import type { ResolvedRouterOptions } from "../router_options.ts";
 import { processFinders, type ProcessParts } from "./process_finders.ts";
 import { rejectedPushFinder } from "./rejected_pushes.ts";

@@ -3,12 +3,15 @@
  * A copy gets its number only when it is complete, and has a note until its losses are reported.
  */
 import { log } from "../../base/log.ts";
-import { holdDirectory } from "../../metadata/store/held_directory.ts";
-import { openKvFile, usable } from "../../metadata/store/kv_file.ts";
-import { emptyStore } from "../../metadata/store/open_store.ts";
-import { privateFolderMode } from "../../metadata/store/private_files.ts";
-import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
-import { storeFile } from "../../metadata/store/store_file.ts";
+import { holdDirectory } from "../../core/cluster/store/held_directory.ts";
+import { openKvFile, usable } from "../../core/cluster/store/kv_file.ts";
+import { emptyStore } from "../../core/cluster/store/open_store.ts";
+import { privateFolderMode } from "../../core/cluster/store/private_files.ts";
+import {
+  readFile,
+  replaceFile,
+} from "../../core/cluster/store/replace_file.ts";
+import { storeFile } from "../../core/cluster/store/store_file.ts";
 
 /** States that a data directory keeps aside. The oldest one is deleted first. */
 const asidesMax = 3;

@@ -1,9 +1,9 @@
 /** Asks a router that may be gone, or may belong to another cluster. */
 import type { StatusResponse } from "../../../proto/messages/cluster.ts";
 import { clusterService } from "../../../proto/services.ts";
-import type { ConnectOptions } from "../../net/channel_options.ts";
-import { openChannel } from "../../net/late_channel.ts";
-import { optionsFor } from "../../net/options_for.ts";
+import type { ConnectOptions } from "../../core/net/channel_options.ts";
+import { openChannel } from "../../core/net/late_channel.ts";
+import { optionsFor } from "../../core/net/options_for.ts";
 import { memberAnswerMs } from "./limits.ts";
 
 /** Undefined if no node answers at `url`. */

@@ -6,13 +6,16 @@
 import { systemClock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import { storedMembers } from "../../metadata/consensus/stored_members.ts";
-import { commandLevel } from "../../metadata/state/command_levels.ts";
-import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
-import { StorageError } from "../../metadata/store/storage_error.ts";
-import type { RaftStore } from "../../metadata/store/store.ts";
-import { storeFile } from "../../metadata/store/store_file.ts";
-import type { ConnectOptions } from "../../net/channel_options.ts";
+import { storedMembers } from "../../core/cluster/consensus/stored_members.ts";
+import { commandLevel } from "../../core/cluster/state/command_levels.ts";
+import {
+  readFile,
+  replaceFile,
+} from "../../core/cluster/store/replace_file.ts";
+import { StorageError } from "../../core/cluster/store/storage_error.ts";
+import type { RaftStore } from "../../core/cluster/store/store.ts";
+import { storeFile } from "../../core/cluster/store/store_file.ts";
+import type { ConnectOptions } from "../../core/net/channel_options.ts";
 import { Arrival } from "../members/arrival.ts";
 import { openWaitingPorts, seatOf } from "../members/find_cluster.ts";
 import type { Seat } from "../members/greeting.ts";

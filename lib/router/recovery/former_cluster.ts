@@ -7,7 +7,7 @@ import type {
   StatusResponse,
 } from "../../../proto/messages/cluster.ts";
 import type { Clock } from "../../base/clock.ts";
-import { replaces } from "../../metadata/consensus/lineage.ts";
+import { replaces } from "../../core/cluster/consensus/lineage.ts";
 
 export type Answer = Pick<StatusResponse, "clusterId" | "nodeId" | "nodes">;
 

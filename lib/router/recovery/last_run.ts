@@ -10,8 +10,8 @@ import { systemClock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
-import { privateFileMode } from "../../metadata/store/private_files.ts";
-import { readFile } from "../../metadata/store/replace_file.ts";
+import { privateFileMode } from "../../core/cluster/store/private_files.ts";
+import { readFile } from "../../core/cluster/store/replace_file.ts";
 
 /** A running router renews its file "last-run" this often. */
 const lastRunRenewMs = 60_000;

@@ -4,14 +4,14 @@
  */
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { quote } from "../../base/errors.ts";
-import type { State } from "../../metadata/state/state.ts";
-import type { NodeIdentity } from "../../metadata/store/store.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import type { NodeIdentity } from "../../core/cluster/store/store.ts";
 import {
   lettersText,
   reporters,
   reportOf,
   reportsPrefix,
-} from "../letters/letter_reports.ts";
+} from "../dead_letters/letter_reports.ts";
 
 export interface Loss {
   readonly kind: "change" | "deletion" | "letters";

@@ -7,9 +7,9 @@ import type {
   GreetResponse,
   StatusResponse,
 } from "../../../proto/messages/cluster.ts";
-import { foundingId, replaces } from "../../metadata/consensus/lineage.ts";
-import type { Member } from "../../metadata/consensus/members.ts";
-import type { NodeIdentity } from "../../metadata/store/store.ts";
+import { foundingId, replaces } from "../../core/cluster/consensus/lineage.ts";
+import type { Member } from "../../core/cluster/consensus/members.ts";
+import type { NodeIdentity } from "../../core/cluster/store/store.ts";
 
 /** The router that starts. */
 export interface Mover extends NodeIdentity {

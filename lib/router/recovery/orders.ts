@@ -8,8 +8,8 @@ import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
-import { LockedError } from "../../metadata/store/file_lock.ts";
-import { readFile } from "../../metadata/store/replace_file.ts";
+import { LockedError } from "../../core/cluster/store/file_lock.ts";
+import { readFile } from "../../core/cluster/store/replace_file.ts";
 import type { Step } from "./recovery.ts";
 
 /** Time between a router's looks for an order. */

@@ -4,7 +4,7 @@
  */
 import type { Clock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
-import { type Metric, single } from "../../monitor/sample.ts";
+import { type Metric, single } from "../../core/monitoring/sample.ts";
 
 /** Time after the last refusal at which the alert of another history ends. It outlasts a slow look. */
 export const otherHistoryLastsMs = 10_000;

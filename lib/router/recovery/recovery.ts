@@ -8,12 +8,12 @@ import {
 } from "../../../proto/messages/cluster.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { withTimeout } from "../../base/pause.ts";
-import { LeaderClient } from "../../metadata/consensus/leader_client.ts";
-import { replaces } from "../../metadata/consensus/lineage.ts";
-import type { Member } from "../../metadata/consensus/members.ts";
-import type { KvStore } from "../../metadata/store/kv_store.ts";
-import type { SnapshotManifest } from "../../metadata/store/store.ts";
-import type { ConnectOptions } from "../../net/channel_options.ts";
+import { LeaderClient } from "../../core/cluster/consensus/leader_client.ts";
+import { replaces } from "../../core/cluster/consensus/lineage.ts";
+import type { Member } from "../../core/cluster/consensus/members.ts";
+import type { KvStore } from "../../core/cluster/store/kv_store.ts";
+import type { SnapshotManifest } from "../../core/cluster/store/store.ts";
+import type { ConnectOptions } from "../../core/net/channel_options.ts";
 import { memberAnswerMs } from "./limits.ts";
 import { type Remains, remainsOf, stageRecovery } from "./remains.ts";
 

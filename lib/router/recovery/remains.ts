@@ -3,21 +3,21 @@
  * is this node. One commit installs it together with the new cluster id, so a crash leaves the old
  * state or the recovered one.
  */
-import { checkpointOf, cursorIn } from "../../connector/cursor/cursor_store.ts";
-import { cursorNumbers } from "../../connector/cursor/limits.ts";
-import { recoveredId } from "../../metadata/consensus/lineage.ts";
-import type { Member } from "../../metadata/consensus/members.ts";
-import { Replicated } from "../../metadata/consensus/replicated.ts";
-import { noBytes } from "../../metadata/raft/message.ts";
-import { encodeCommand } from "../../metadata/state/command.ts";
-import { State } from "../../metadata/state/state.ts";
-import type { StateEvent } from "../../metadata/state/types.ts";
-import type { KvStore } from "../../metadata/store/kv_store.ts";
-import { decodeManifest } from "../../metadata/store/manifest.ts";
+import { checkpointOf, cursorIn } from "../../sdk/cursors/cursor_store.ts";
+import { cursorNumbers } from "../../sdk/cursors/limits.ts";
+import { recoveredId } from "../../core/cluster/consensus/lineage.ts";
+import type { Member } from "../../core/cluster/consensus/members.ts";
+import { Replicated } from "../../core/cluster/consensus/replicated.ts";
+import { noBytes } from "../../core/cluster/raft/message.ts";
+import { encodeCommand } from "../../core/cluster/state/command.ts";
+import { State } from "../../core/cluster/state/state.ts";
+import type { StateEvent } from "../../core/cluster/state/types.ts";
+import type { KvStore } from "../../core/cluster/store/kv_store.ts";
+import { decodeManifest } from "../../core/cluster/store/manifest.ts";
 import type {
   RaftStore,
   SnapshotManifest,
-} from "../../metadata/store/store.ts";
+} from "../../core/cluster/store/store.ts";
 
 /** How far a recovery raises the log index, the term and the number of commands. */
 const lostCommandsMax = 1_000_000_000;

@@ -6,18 +6,21 @@
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import { ReplicatedGaps } from "../../hosting/stages/replicated_gaps.ts";
-import { forkOf } from "../../metadata/consensus/timeline.ts";
-import type { State } from "../../metadata/state/state.ts";
-import { openKvStore } from "../../metadata/store/open_kv_store.ts";
-import { replaceFile } from "../../metadata/store/replace_file.ts";
-import { storedIdentity } from "../../metadata/store/stored_identity.ts";
-import { configOf } from "../../plan/stored_plan.ts";
-import type { StartedNode } from "../start_node.ts";
+import { ReplicatedGaps } from "../hosting/stages/replicated_gaps.ts";
+import { forkOf } from "../../core/cluster/consensus/timeline.ts";
+import type { State } from "../../core/cluster/state/state.ts";
+import { openKvStore } from "../../core/cluster/store/open_kv_store.ts";
+import { replaceFile } from "../../core/cluster/store/replace_file.ts";
+import { storedIdentity } from "../../core/cluster/store/stored_identity.ts";
+import { configOf } from "../../pipelines/plan/stored_plan.ts";
+import type { StartedNode } from "../start/start_node.ts";
 import { type Aside, noteReported, unreported } from "./aside.ts";
 import { type Histories, type Loss, lossesOf } from "./losses.ts";
 import { remainsOf } from "./remains.ts";
-import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import type {
+  Finder,
+  Finding,
+} from "../../core/monitoring/problems/finding.ts";
 
 /** Time between attempts to store the gaps of a lost history. */
 const lossReportAgainMs = 3_000;

@@ -9,15 +9,18 @@ import { asConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
-import { isRecovered } from "../../metadata/consensus/lineage.ts";
-import { helloFrame } from "../../metadata/consensus/raft_frame.ts";
-import type { Hello } from "../../metadata/consensus/transport.ts";
-import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
-import type { RaftStore } from "../../metadata/store/store.ts";
-import { openChannel } from "../../net/late_channel.ts";
-import { optionsFor } from "../../net/options_for.ts";
+import { isRecovered } from "../../core/cluster/consensus/lineage.ts";
+import { helloFrame } from "../../core/cluster/consensus/raft_frame.ts";
+import type { Hello } from "../../core/cluster/consensus/transport.ts";
+import {
+  readFile,
+  replaceFile,
+} from "../../core/cluster/store/replace_file.ts";
+import type { RaftStore } from "../../core/cluster/store/store.ts";
+import { openChannel } from "../../core/net/late_channel.ts";
+import { optionsFor } from "../../core/net/options_for.ts";
 import type { ResolvedRouterOptions } from "../router_options.ts";
-import type { StartedNode } from "../start_node.ts";
+import type { StartedNode } from "../start/start_node.ts";
 import { askStatus } from "./ask_status.ts";
 import { FormerCluster } from "./former_cluster.ts";
 import { memberAnswerMs, moveElections } from "./limits.ts";

@@ -3,9 +3,9 @@
  * a leader, so nothing restarts. A former member stops.
  */
 import { log } from "../../base/log.ts";
-import type { KvStore } from "../../metadata/store/kv_store.ts";
+import type { KvStore } from "../../core/cluster/store/kv_store.ts";
 import type { ResolvedRouterOptions } from "../router_options.ts";
-import type { StartedNode } from "../start_node.ts";
+import type { StartedNode } from "../start/start_node.ts";
 import { serveOrders } from "./orders.ts";
 import { cannotRecover, hasLeader, type Step, takeStep } from "./recovery.ts";
 import {

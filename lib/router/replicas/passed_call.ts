@@ -14,11 +14,11 @@ import {
   reasonIn,
   UnansweredError,
 } from "../../base/errors.ts";
-import type { ListedPod } from "../../metadata/state/listings.ts";
-import { noAnswerOfHop } from "../../net/hop_failure.ts";
-import { releaseBytes } from "../../net/runtime/release_bytes.ts";
-import type { CallBytes } from "../../records/flow/calls/stage_ports.ts";
-import type { ReplicaConnection } from "../../records/replicas/replica.ts";
+import type { ListedPod } from "../../core/cluster/state/listings.ts";
+import { noAnswerOfHop } from "../../core/net/hop_failure.ts";
+import { releaseBytes } from "../../core/net/runtime/release_bytes.ts";
+import type { CallBytes } from "../../core/flow/calls/stage_ports.ts";
+import type { ReplicaConnection } from "../../core/replicas/replica.ts";
 import { relatedNames } from "../../base/related.ts";
 
 const passCall = podService.methods.passCall;

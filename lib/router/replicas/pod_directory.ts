@@ -15,23 +15,23 @@ import type { Sidecar } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import { timestampOf } from "../../base/wire_time.ts";
-import { digest } from "../../connector/digest.ts";
+import { digest } from "../../connectors/shared/contract/digest.ts";
 import {
   isCallable,
   isSelected,
   podListing,
-} from "../../metadata/state/listings.ts";
+} from "../../core/cluster/state/listings.ts";
 import {
   type PodState,
   portOf,
   unregisteredReplicas,
-} from "../../metadata/state/pod_replicas.ts";
-import type { ServiceQuery } from "../../metadata/state/services.ts";
-import type { State } from "../../metadata/state/state.ts";
+} from "../../core/cluster/state/pod_replicas.ts";
+import type { ServiceQuery } from "../../core/cluster/state/services.ts";
+import type { State } from "../../core/cluster/state/state.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import type { Reach } from "../../core/net/access/reach.ts";
 import { memoized } from "../../base/memoized.ts";
-import { isSameList } from "../../metadata/state/handing_over.ts";
+import { isSameList } from "../../core/cluster/state/handing_over.ts";
 
 /** Equal replicas in pods that one sidecar learns of. Other sidecars call the others. */
 export const podReplicasMax = 256;

@@ -5,15 +5,15 @@
  *   C starts, and the ranks are C, B, A. The stage still calls B, and waits for B after a failed call.
  *   B stops. The next call passes in C, so the stage keeps C.
  */
-import { hashPair, hashText } from "../../metadata/registry/rendezvous.ts";
-import type { Listing } from "../../metadata/state/listings.ts";
+import { hashPair, hashText } from "../../core/cluster/registry/rendezvous.ts";
+import type { Listing } from "../../core/cluster/state/listings.ts";
 import type {
   InstanceRequest,
   Picked,
   ServedKind,
   ServedStage,
-} from "../../records/flow/ports.ts";
-import type { ReplicaSet } from "../../records/replicas/replica_set.ts";
+} from "../../core/flow/ports.ts";
+import type { ReplicaSet } from "../../core/replicas/replica_set.ts";
 
 export class PodSets {
   /** The replicas of each pod, the preferred pod first. */

@@ -18,8 +18,8 @@ import {
   type Listing,
   ofType,
   takesCalls,
-} from "../../metadata/state/listings.ts";
-import type { ChannelPool } from "../../net/channel_pool.ts";
+} from "../../core/cluster/state/listings.ts";
+import type { ChannelPool } from "../../core/net/channel_pool.ts";
 import type {
   InstanceRequest,
   Picked,
@@ -27,19 +27,19 @@ import type {
   Replicas,
   ServedKind,
   ServedStage,
-} from "../../records/flow/ports.ts";
-import { isByKey } from "../../records/flow/stages/lane_rules.ts";
-import type { ServiceSelection } from "../../records/pipeline/types.ts";
-import { CalledName } from "../../records/replicas/called_name.ts";
+} from "../../core/flow/ports.ts";
+import { isByKey } from "../../core/flow/stages/lane_rules.ts";
+import type { ServiceSelection } from "../../core/topology/types.ts";
+import { CalledName } from "../../core/replicas/called_name.ts";
 import {
   Replica,
   type ReplicaConnection,
-} from "../../records/replicas/replica.ts";
-import { ReplicaSet } from "../../records/replicas/replica_set.ts";
-import type { Role } from "../../records/replicas/statement.ts";
+} from "../../core/replicas/replica.ts";
+import { ReplicaSet } from "../../core/replicas/replica_set.ts";
+import type { Role } from "../../core/replicas/statement.ts";
 import { CallsInFlight } from "../calls_in_flight.ts";
 import { relatedNames } from "../../base/related.ts";
-import type { Failure } from "../../records/flow/failure.ts";
+import type { Failure } from "../../core/flow/failure.ts";
 import { throughSidecar } from "./passed_call.ts";
 import { PodSets } from "./pod_sets.ts";
 import { memoized } from "../../base/memoized.ts";

@@ -9,10 +9,10 @@ import { systemScheduler } from "../../../lib/base/scheduler.ts";
 import {
   firstPositions,
   LaneBatch,
-} from "../../../lib/records/flow/calls/lane_batch.ts";
-import { areIdsOf } from "../../../lib/records/flow/calls/result_match.ts";
-import { Flow } from "../../../lib/records/flow/front/flow.ts";
-import { RecordBuffer } from "../../../lib/records/flow/record_buffer.ts";
+} from "../../../lib/core/flow/calls/lane_batch.ts";
+import { areIdsOf } from "../../../lib/core/flow/calls/result_match.ts";
+import { Flow } from "../../../lib/core/flow/front/flow.ts";
+import { RecordBuffer } from "../../../lib/core/flow/record_buffer.ts";
 import { RecordJoin } from "../../../proto/record_join.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { TransformResultView } from "../../../proto/transform_result_view.ts";

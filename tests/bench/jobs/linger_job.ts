@@ -1,11 +1,11 @@
 /** Compares the rate of a backlog into Parquet with that of the same pipeline without a linger. */
 import { assertEquals } from "@std/assert";
-import { cursorLagRecordsMax } from "../../../lib/connector/cursor/cursor_read.ts";
+import { cursorLagRecordsMax } from "../../../lib/sdk/cursors/cursor_read.ts";
 import {
   parquetBatchBytes,
   parquetBatchRecords,
-} from "../../../lib/connector/sink/bulk_batch.ts";
-import { creditWindowRecords } from "../../../lib/records/limits.ts";
+} from "../../../lib/connectors/shared/sink/bulk_batch.ts";
+import { creditWindowRecords } from "../../../lib/core/limits.ts";
 import {
   backlogs,
   lakeIds,

@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
 import { pause } from "../../../lib/base/pause.ts";
-import { functionIdleMsMax } from "../../../lib/function/limits.ts";
+import { functionIdleMsMax } from "../../../lib/functions/limits.ts";
 import { freePort, freePorts } from "../../fixtures/process/free_ports.ts";
 import { chainOf } from "../../fixtures/routers/chains.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";

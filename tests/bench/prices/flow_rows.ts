@@ -128,7 +128,7 @@ export function sidecar(
       ...["--pod-ip", "127.0.0.1", "--grpc-port", "0"],
       ...["--heartbeat-interval-secs", "1"],
       ...["--local-services", `shop=source,store=sink@${address}`],
-    ], { script: "lib/sidecar/main.ts", deno: onLoopback }),
+    ], { script: "lib/cli/sidecar_main.ts", deno: onLoopback }),
   );
   return async (cell) => {
     await cell.sink({ address });

@@ -74,7 +74,7 @@ export function planIn(folder: string): Plan {
     `pod-pull=source@http://127.0.0.1:${site.podSourcePort}`,
     `pod-store=sink@http://127.0.0.1:${site.podSinkPort}`,
   ];
-  const sidecar = server("sidecar", "lib/sidecar/main.ts", [
+  const sidecar = server("sidecar", "lib/cli/sidecar_main.ts", [
     ...["--sidecar-id", "pod", "--cluster-endpoint", site.routers.join()],
     ...["--listen-host", "localhost", "--pod-ip", "localhost"],
     ...["--grpc-port", `${site.sidecarPort}`, "--local-services", local.join()],

@@ -1,7 +1,7 @@
 /** The addresses, credentials and files that the processes of `bench quiet` share. */
 import { fileURLToPath } from "node:url";
 import type { ConnectOptions } from "@conveyor/grpc/clients";
-import type { Role } from "../../../lib/net/access/roles.ts";
+import type { Role } from "../../../lib/core/net/access/roles.ts";
 import { tokenOf } from "../../fixtures/net/role_tokens.ts";
 
 /** The services and the producers get this as JSON. */

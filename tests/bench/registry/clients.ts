@@ -1,5 +1,5 @@
 /** Connections of one process that acts for many services and watchers. */
-import { Channel } from "../../../lib/net/channel.ts";
+import { Channel } from "../../../lib/core/net/channel.ts";
 import { RegistryClient } from "../../../clients/registry_client.ts";
 
 export const connections = 25;

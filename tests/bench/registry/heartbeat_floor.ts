@@ -1,8 +1,8 @@
 // deno-lint-ignore-file no-console -- speaks to its parent by lines
 /** The floor of heartbeats: plain grpc-js that answers each with the same bytes. Prints its address. */
 import { Buffer } from "node:buffer";
-import { grpc } from "../../../lib/net/runtime/grpc.ts";
-import { ownConnection } from "../../../lib/net/runtime/own_connections.ts";
+import { grpc } from "../../../lib/core/net/runtime/grpc.ts";
+import { ownConnection } from "../../../lib/core/net/runtime/own_connections.ts";
 import { registryService } from "../../../proto/services.ts";
 
 const { heartbeat } = registryService.methods;

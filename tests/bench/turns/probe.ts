@@ -21,7 +21,9 @@ function threadCpuMs(): number {
 }
 
 if (isMainThread) {
-  const { KvStore } = await import("../../../lib/metadata/store/kv_store.ts");
+  const { KvStore } = await import(
+    "../../../lib/core/cluster/store/kv_store.ts"
+  );
   const { saveSnapshot } = KvStore.prototype;
   KvStore.prototype.saveSnapshot = function (...args) {
     const fromMs = Date.now();
@@ -29,7 +31,7 @@ if (isMainThread) {
       .finally(() => report("Snapshot", { fromMs, toMs: Date.now() }));
   };
   const { Replicated } = await import(
-    "../../../lib/metadata/consensus/replicated.ts"
+    "../../../lib/core/cluster/consensus/replicated.ts"
   );
   const { restoring } = Replicated.prototype;
   Replicated.prototype.restoring = async function (pieces) {

@@ -4,7 +4,7 @@ import {
   pipelineType,
   readPipelines,
   saysAll,
-} from "../../../lib/apply/pipeline_file.ts";
+} from "../../../lib/pipelines/files/pipeline_file.ts";
 import { writeForm } from "../../../clients/forms/write_form.ts";
 import { ConveyorError } from "../../../lib/base/errors.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";

@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { readSource } from "../../../lib/pack/package_files.ts";
-import { aggregateBatchRecords } from "../../../lib/sql/limits.ts";
+import { aggregateBatchRecords } from "../../../lib/connectors/shared/sql/limits.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { blocksOf } from "../../fixtures/manual/page_blocks.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";

@@ -5,7 +5,7 @@ import {
   assertNotEquals,
   assertStringIncludes,
 } from "@std/assert";
-import { aggregateIdleMs } from "../../../lib/sql/limits.ts";
+import { aggregateIdleMs } from "../../../lib/connectors/shared/sql/limits.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";

@@ -1,7 +1,7 @@
 /** Goal: each database keeps the totals of `aggregate` alike. Method: its own SQL judges what the driver has written. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { shuffled } from "../../../lib/base/random.ts";
-import { forgottenPagesMax } from "../../../lib/sql/limits.ts";
+import { forgottenPagesMax } from "../../../lib/connectors/shared/sql/limits.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";

@@ -1,9 +1,9 @@
 /** Opens a sink with `aggregate` without a router. */
-import { mysqlSink } from "../../../lib/builtin/mysql/definition.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import type { SinkDriver } from "../../../lib/connector/contract.ts";
-import type { Spec } from "../../../lib/connector/definition.ts";
+import { mysqlSink } from "../../../lib/connectors/mysql/definition.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
+import type { SinkDriver } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { Spec } from "../../../lib/connectors/shared/contract/definition.ts";
 import {
   type DirectSink,
   openSink,

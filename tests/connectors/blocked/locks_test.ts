@@ -1,17 +1,17 @@
 /** A stage that waits for a lock of the application holds up no other statement, and leaves no session behind. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { Connection } from "../../../lib/builtin/mysql/connection.ts";
-import { mysqlSink } from "../../../lib/builtin/mysql/definition.ts";
-import { driver as mysqlDriver } from "../../../lib/builtin/mysql/sink.ts";
-import { withDatabase } from "../../../lib/builtin/postgres/database.ts";
+import { Connection } from "../../../lib/connectors/mysql/connection.ts";
+import { mysqlSink } from "../../../lib/connectors/mysql/definition.ts";
+import { driver as mysqlDriver } from "../../../lib/connectors/mysql/sink.ts";
+import { withDatabase } from "../../../lib/connectors/postgres/database.ts";
 import {
   postgresLookup,
   postgresSink,
-} from "../../../lib/builtin/postgres/definition.ts";
-import { driver as lookupDriver } from "../../../lib/builtin/postgres/lookup.ts";
-import { readTarget } from "../../../lib/builtin/postgres/mirror/target_table.ts";
-import { driver as postgresDriver } from "../../../lib/builtin/postgres/sink/writer.ts";
+} from "../../../lib/connectors/postgres/definition.ts";
+import { driver as lookupDriver } from "../../../lib/connectors/postgres/lookup.ts";
+import { readTarget } from "../../../lib/connectors/postgres/mirror/target_table.ts";
+import { driver as postgresDriver } from "../../../lib/connectors/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   type DirectSink,

@@ -1,6 +1,6 @@
 /** A blocked pipeline keeps no statement and no shutdown of PostgreSQL waiting, and loses nothing. */
 import { assert, assertEquals } from "@std/assert";
-import { isAwaited } from "../../../lib/builtin/postgres/query/watch.ts";
+import { isAwaited } from "../../../lib/connectors/postgres/query/watch.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";

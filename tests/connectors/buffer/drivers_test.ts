@@ -1,10 +1,10 @@
 /** The drivers of the buffer store, read and delete records. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { bufferWriter } from "../../../lib/builtin/jetstream/definition.ts";
-import { subjectOf } from "../../../lib/builtin/jetstream/subjects.ts";
-import { driver as writerDriver } from "../../../lib/builtin/jetstream/sink.ts";
-import { driver as readerDriver } from "../../../lib/builtin/jetstream/source.ts";
+import { bufferWriter } from "../../../lib/connectors/jetstream/definition.ts";
+import { subjectOf } from "../../../lib/connectors/jetstream/subjects.ts";
+import { driver as writerDriver } from "../../../lib/connectors/jetstream/sink.ts";
+import { driver as readerDriver } from "../../../lib/connectors/jetstream/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

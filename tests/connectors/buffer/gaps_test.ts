@@ -2,9 +2,9 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { subjectOf } from "../../../lib/builtin/jetstream/subjects.ts";
-import { driver as writerDriver } from "../../../lib/builtin/jetstream/sink.ts";
-import { driver as readerDriver } from "../../../lib/builtin/jetstream/source.ts";
+import { subjectOf } from "../../../lib/connectors/jetstream/subjects.ts";
+import { driver as writerDriver } from "../../../lib/connectors/jetstream/sink.ts";
+import { driver as readerDriver } from "../../../lib/connectors/jetstream/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -1,7 +1,7 @@
 /** The reader of a buffer, in a router whose room is held by stuck pipelines. */
 import { assert } from "@std/assert";
 import { boundsWithin } from "../../../lib/base/memory_bounds.ts";
-import { readerReserve } from "../../../lib/records/flow/acks/budget.ts";
+import { readerReserve } from "../../../lib/core/flow/acks/budget.ts";
 import { ownPeakOf } from "../../bench/process_usage.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

@@ -2,9 +2,9 @@
 import {
   type BufferOptions,
   bufferWriter,
-} from "../../../lib/builtin/jetstream/definition.ts";
-import { driver as readerDriver } from "../../../lib/builtin/jetstream/source.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
+} from "../../../lib/connectors/jetstream/definition.ts";
+import { driver as readerDriver } from "../../../lib/connectors/jetstream/source.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { openReader } from "../../fixtures/drivers/open_reader.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { clickHouseSink } from "../../../lib/builtin/clickhouse/definition.ts";
-import { driver } from "../../../lib/builtin/clickhouse/sink.ts";
+import { clickHouseSink } from "../../../lib/connectors/clickhouse/definition.ts";
+import { driver } from "../../../lib/connectors/clickhouse/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

@@ -1,12 +1,12 @@
 /** `clickhouse` against a mock of its server. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { clickHouseSink } from "../../../lib/builtin/clickhouse/definition.ts";
-import { checkDatabase } from "../../../lib/builtin/clickhouse/mirror/database_check.ts";
-import { MirrorServer } from "../../../lib/builtin/clickhouse/mirror/server.ts";
-import { ClickHouse } from "../../../lib/builtin/clickhouse/server.ts";
-import { driver } from "../../../lib/builtin/clickhouse/sink.ts";
-import { WrongTarget } from "../../../lib/connector/names/wrong_target.ts";
+import { clickHouseSink } from "../../../lib/connectors/clickhouse/definition.ts";
+import { checkDatabase } from "../../../lib/connectors/clickhouse/mirror/database_check.ts";
+import { MirrorServer } from "../../../lib/connectors/clickhouse/mirror/server.ts";
+import { ClickHouse } from "../../../lib/connectors/clickhouse/server.ts";
+import { driver } from "../../../lib/connectors/clickhouse/sink.ts";
+import { WrongTarget } from "../../../lib/connectors/shared/placeholders/wrong_target.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

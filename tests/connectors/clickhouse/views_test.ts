@@ -1,8 +1,8 @@
 /** A row at which a materialized view fails is the only dead letter, and no row is stored twice. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { clickHouseSink } from "../../../lib/builtin/clickhouse/definition.ts";
-import { driver } from "../../../lib/builtin/clickhouse/sink.ts";
+import { clickHouseSink } from "../../../lib/connectors/clickhouse/definition.ts";
+import { driver } from "../../../lib/connectors/clickhouse/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

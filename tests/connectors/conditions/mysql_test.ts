@@ -1,6 +1,6 @@
 /** Each condition of MySQL and MariaDB is real, and records arrive under it. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { withConnection } from "../../../lib/builtin/mysql/connection.ts";
+import { withConnection } from "../../../lib/connectors/mysql/connection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { until } from "../../fixtures/time/until.ts";

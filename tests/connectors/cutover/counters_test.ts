@@ -1,7 +1,7 @@
 /** The numbers at which the target's sequences go on after a move from MySQL. */
 import { assertEquals } from "@std/assert";
-import { sequencesOf } from "../../../lib/builtin/postgres/counters.ts";
-import { createLedger } from "../../../lib/builtin/postgres/mirror/ledger_tables.ts";
+import { sequencesOf } from "../../../lib/connectors/postgres/counters.ts";
+import { createLedger } from "../../../lib/connectors/postgres/mirror/ledger_tables.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 

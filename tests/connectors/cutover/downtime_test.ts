@@ -12,7 +12,7 @@ import { pause } from "../../../lib/base/pause.ts";
 import {
   writeMark,
   writtenSince,
-} from "../../../lib/cutover/postgres/write_marks.ts";
+} from "../../../lib/connectors/postgres/cutover/write_marks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";

@@ -3,7 +3,7 @@
  * Method: the application writes until the freeze refuses it. Each router is killed once after `--prepare`.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Connection } from "../../../lib/builtin/mysql/connection.ts";
+import { Connection } from "../../../lib/connectors/mysql/connection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";

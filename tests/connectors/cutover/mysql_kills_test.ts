@@ -5,7 +5,7 @@
  */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { VerifyClient } from "../../../clients/verify_client.ts";
-import { Connection } from "../../../lib/builtin/mysql/connection.ts";
+import { Connection } from "../../../lib/connectors/mysql/connection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";

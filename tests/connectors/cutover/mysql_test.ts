@@ -1,6 +1,6 @@
 /** An application leaves MySQL or MariaDB for tables that it has made itself. Nobody is a superuser. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { Connection } from "../../../lib/builtin/mysql/connection.ts";
+import { Connection } from "../../../lib/connectors/mysql/connection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";

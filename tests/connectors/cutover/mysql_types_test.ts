@@ -5,7 +5,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { literal } from "../../../lib/builtin/postgres/mirror/sql_names.ts";
+import { literal } from "../../../lib/connectors/postgres/mirror/sql_names.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";

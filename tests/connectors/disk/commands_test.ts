@@ -1,7 +1,7 @@
 /** The commands around a buffer on disk, with a router inside this program. */
 import { existsSync, globSync } from "node:fs";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";

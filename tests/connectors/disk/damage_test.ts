@@ -2,7 +2,7 @@
 import { cpSync, existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { diskPageBytes } from "../../../lib/builtin/disk/limits.ts";
+import { diskPageBytes } from "../../../lib/connectors/disk/limits.ts";
 import { countedIn, flipByte } from "./files.ts";
 import { DiskTrial, type Read } from "./trial.ts";
 

@@ -2,8 +2,11 @@
 import { Buffer } from "node:buffer";
 import { existsSync, readFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { type Head, unsealHead } from "../../../lib/builtin/disk/head.ts";
-import { type BufferPaths, pathsOf } from "../../../lib/builtin/disk/paths.ts";
+import { type Head, unsealHead } from "../../../lib/connectors/disk/head.ts";
+import {
+  type BufferPaths,
+  pathsOf,
+} from "../../../lib/connectors/disk/paths.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 
 export function bufferFiles(dataDir: string, pipelineId: string): BufferPaths {

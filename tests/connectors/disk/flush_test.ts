@@ -2,7 +2,7 @@
 import { existsSync, globSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
 import { SourceClient } from "../../../clients/source_client.ts";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { inTime } from "../../../lib/base/pause.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";

@@ -1,9 +1,9 @@
 /** The drivers of the buffer on disk, without a router. */
-import { diskWriter } from "../../../lib/builtin/disk/definition.ts";
-import type { BufferPaths } from "../../../lib/builtin/disk/paths.ts";
-import { driver as writerDriver } from "../../../lib/builtin/disk/sink.ts";
-import { driver as readerDriver } from "../../../lib/builtin/disk/source.ts";
-import { BatchView } from "../../../lib/data/batch_view.ts";
+import { diskWriter } from "../../../lib/connectors/disk/definition.ts";
+import type { BufferPaths } from "../../../lib/connectors/disk/paths.ts";
+import { driver as writerDriver } from "../../../lib/connectors/disk/sink.ts";
+import { driver as readerDriver } from "../../../lib/connectors/disk/source.ts";
+import { BatchView } from "../../../lib/core/records/batch_view.ts";
 import {
   bytesOf,
   openSink,

@@ -1,8 +1,8 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
-import { ElasticsearchStore } from "../../../lib/builtin/elasticsearch/mirror/store.ts";
-import { driver } from "../../../lib/builtin/elasticsearch/sink.ts";
+import { elasticsearchSink } from "../../../lib/connectors/elasticsearch/definition.ts";
+import { ElasticsearchStore } from "../../../lib/connectors/elasticsearch/mirror/store.ts";
+import { driver } from "../../../lib/connectors/elasticsearch/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

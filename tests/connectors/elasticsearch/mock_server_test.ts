@@ -1,8 +1,8 @@
 /** `elasticsearch` against a mock of its server. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
-import { driver } from "../../../lib/builtin/elasticsearch/sink.ts";
+import { elasticsearchSink } from "../../../lib/connectors/elasticsearch/definition.ts";
+import { driver } from "../../../lib/connectors/elasticsearch/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

@@ -1,9 +1,9 @@
 /** The versions of the plain sink, at a real server. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
-import { driver } from "../../../lib/builtin/elasticsearch/sink.ts";
-import type { WriteCall } from "../../../lib/connector/contract.ts";
+import { elasticsearchSink } from "../../../lib/connectors/elasticsearch/definition.ts";
+import { driver } from "../../../lib/connectors/elasticsearch/sink.ts";
+import type { WriteCall } from "../../../lib/connectors/shared/contract/contract.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

@@ -8,10 +8,10 @@ import {
   assertObjectMatch,
   assertRejects,
 } from "@std/assert";
-import { fileSource } from "../../../lib/builtin/file/definition.ts";
-import { openFilesMax } from "../../../lib/builtin/file/limits.ts";
-import { fileRemovalRetryMs } from "../../../lib/builtin/file/done_files.ts";
-import { driver } from "../../../lib/builtin/file/source.ts";
+import { fileSource } from "../../../lib/connectors/file/definition.ts";
+import { openFilesMax } from "../../../lib/connectors/file/limits.ts";
+import { fileRemovalRetryMs } from "../../../lib/connectors/file/done_files.ts";
+import { driver } from "../../../lib/connectors/file/source.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";

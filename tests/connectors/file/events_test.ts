@@ -2,21 +2,21 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { inputFlags } from "../../../lib/command/commands/shared_flags.ts";
-import { readRecords } from "../../../lib/command/records/record_input.ts";
-import { sourceReading } from "../../../lib/command/records/source_reading.ts";
+import { inputFlags } from "../../../lib/cli/declarations/shared_flags.ts";
+import { readRecords } from "../../../lib/cli/commands/records/record_input.ts";
+import { sourceReading } from "../../../lib/cli/commands/records/source_reading.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
-import { readFlags } from "../../../lib/cli/flags.ts";
-import { podOf } from "../../../lib/builtin/file/container_line.ts";
-import { fileSource } from "../../../lib/builtin/file/definition.ts";
+import { readFlags } from "../../../lib/cli/arguments/flags.ts";
+import { podOf } from "../../../lib/connectors/file/container_line.ts";
+import { fileSource } from "../../../lib/connectors/file/definition.ts";
 import {
   eventBytesMax,
   eventLinesMax,
   fileQuietMs,
   lastRowQuietMs,
-} from "../../../lib/builtin/file/limits.ts";
-import { driver } from "../../../lib/builtin/file/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+} from "../../../lib/connectors/file/limits.ts";
+import { driver } from "../../../lib/connectors/file/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   optionsOf,

@@ -2,8 +2,8 @@
 import { dirname } from "node:path";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { fileQuietMs } from "../../../lib/builtin/file/limits.ts";
-import { folderVersion } from "../../../lib/builtin/file/listing.ts";
+import { fileQuietMs } from "../../../lib/connectors/file/limits.ts";
+import { folderVersion } from "../../../lib/connectors/file/listing.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { until } from "../../fixtures/time/until.ts";

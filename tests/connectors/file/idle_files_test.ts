@@ -5,20 +5,20 @@ import {
   filePollMs,
   fileQuietMs,
   quietFilePollMs,
-} from "../../../lib/builtin/file/limits.ts";
-import { fileCompareBytesPerMs } from "../../../lib/builtin/file/content_sum.ts";
-import { fileScanMsMax } from "../../../lib/builtin/file/file_set.ts";
+} from "../../../lib/connectors/file/limits.ts";
+import { fileCompareBytesPerMs } from "../../../lib/connectors/file/content_sum.ts";
+import { fileScanMsMax } from "../../../lib/connectors/file/file_set.ts";
 import {
   filesPerTurn,
   folderVersion,
-} from "../../../lib/builtin/file/listing.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+} from "../../../lib/connectors/file/listing.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { systemScheduler } from "../../../lib/base/scheduler.ts";
-import { connectorNamed } from "../../../lib/builtin/connectors.ts";
+import { connectorNamed } from "../../../lib/connectors/connectors.ts";
 import {
   optionsOf,
   Reading,

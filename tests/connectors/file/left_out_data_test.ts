@@ -1,7 +1,7 @@
 /** Goal: data that is left out opens a problem, and its advice helps. Method: a real router, files and SQLite. */
 import { gzipSync } from "node:zlib";
 import { assertEquals } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { SqliteFile } from "../sqlite/file.ts";

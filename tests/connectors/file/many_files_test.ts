@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { openFilesMax } from "../../../lib/builtin/file/limits.ts";
+import { openFilesMax } from "../../../lib/connectors/file/limits.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 

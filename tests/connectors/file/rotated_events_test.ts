@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
-import { lastRowQuietMs } from "../../../lib/builtin/file/limits.ts";
+import { lastRowQuietMs } from "../../../lib/connectors/file/limits.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { cri, messages } from "../../fixtures/formats/container_logs.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";

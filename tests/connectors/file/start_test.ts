@@ -2,9 +2,9 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals } from "@std/assert";
-import { fileSource } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+import { fileSource } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   optionsOf,
   Reading,

@@ -1,18 +1,18 @@
 /** `when_done` and a writer that pauses with its file open. */
 import { existsSync } from "node:fs";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { fileSource } from "../../../lib/builtin/file/definition.ts";
+import { fileSource } from "../../../lib/connectors/file/definition.ts";
 import {
   fileQuietMs,
   lastRowOnceQuietMs,
   removedBytesMax,
   removedFilesMax,
   removedFileWatchMs,
-} from "../../../lib/builtin/file/limits.ts";
-import type { SourceFile } from "../../../lib/builtin/file/open_binary_file.ts";
-import { RemovedFiles } from "../../../lib/builtin/file/removed_files.ts";
-import { driver } from "../../../lib/builtin/file/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+} from "../../../lib/connectors/file/limits.ts";
+import type { SourceFile } from "../../../lib/connectors/file/open_binary_file.ts";
+import { RemovedFiles } from "../../../lib/connectors/file/removed_files.ts";
+import { driver } from "../../../lib/connectors/file/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   bytesOf,

@@ -1,9 +1,12 @@
 /** Avro files in a folder, with the drivers of `file`. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { unreadableType } from "../../../lib/base/unreadable_type.ts";
-import { fileSink, fileSource } from "../../../lib/builtin/file/definition.ts";
-import { driver as fileWriter } from "../../../lib/builtin/file/sink.ts";
-import { driver as fileReader } from "../../../lib/builtin/file/source.ts";
+import {
+  fileSink,
+  fileSource,
+} from "../../../lib/connectors/file/definition.ts";
+import { driver as fileWriter } from "../../../lib/connectors/file/sink.ts";
+import { driver as fileReader } from "../../../lib/connectors/file/source.ts";
 import {
   openSink,
   optionsOf,

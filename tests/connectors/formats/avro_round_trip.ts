@@ -1,6 +1,6 @@
 /** Rows that a sink writes as Avro files, and that a source must read again. */
 import { assertEquals, assertMatch } from "@std/assert";
-import type { Reader } from "../../../lib/connector/contract.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import type { DirectSink } from "../../fixtures/drivers/direct_stage.ts";
 import {
   numbers,

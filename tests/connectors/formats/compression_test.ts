@@ -1,12 +1,15 @@
 /** zstd in files, and compressed requests, through the command line. */
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver as file } from "../../../lib/builtin/file/sink.ts";
-import { httpSink } from "../../../lib/builtin/http/definition.ts";
-import { driver as http } from "../../../lib/builtin/http/sink.ts";
-import { decompressed } from "../../../lib/connector/http/refused_request.ts";
-import { unzstd, zstdFrame } from "../../../lib/formats/zstd.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver as file } from "../../../lib/connectors/file/sink.ts";
+import { httpSink } from "../../../lib/connectors/http/definition.ts";
+import { driver as http } from "../../../lib/connectors/http/sink.ts";
+import { decompressed } from "../../../lib/connectors/shared/http/refused_request.ts";
+import {
+  unzstd,
+  zstdFrame,
+} from "../../../lib/connectors/shared/formats/zstd.ts";
 import {
   openSink,
   optionsOf,

@@ -3,9 +3,9 @@
  * Python client on both sides of a router, with Kafka and Apicurio. It runs only with `-- long`.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { kafkaSink } from "../../../lib/builtin/kafka/definition.ts";
-import { driver as mirror } from "../../../lib/builtin/kafka/mirror/sink.ts";
-import { schemaTypes } from "../../../lib/formats/message_codec.ts";
+import { kafkaSink } from "../../../lib/connectors/kafka/definition.ts";
+import { driver as mirror } from "../../../lib/connectors/kafka/mirror/sink.ts";
+import { schemaTypes } from "../../../lib/connectors/shared/formats/message_codec.ts";
 import {
   openSink,
   optionsOf,

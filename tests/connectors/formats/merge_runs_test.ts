@@ -1,8 +1,8 @@
 /** The option `merge` under `once` and in a router: no run leaves a merge unfinished. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { stringify } from "yaml";
-import { digest } from "../../../lib/connector/digest.ts";
-import { mergeAttemptsMax } from "../../../lib/connector/files/file_merger.ts";
+import { digest } from "../../../lib/connectors/shared/contract/digest.ts";
+import { mergeAttemptsMax } from "../../../lib/connectors/shared/files/file_merger.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";

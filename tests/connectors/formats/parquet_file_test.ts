@@ -1,9 +1,9 @@
 /** A `path` that ends with `.parquet` is one Parquet file, and no sink writes text under the name of a binary format. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink_driver.ts";
-import { openTargetsMax } from "../../../lib/connector/names/target_writer.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink_driver.ts";
+import { openTargetsMax } from "../../../lib/connectors/shared/placeholders/target_writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {

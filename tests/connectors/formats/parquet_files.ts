@@ -1,6 +1,6 @@
 /** A sink that writes Parquet files, its schemas, and the rows of its files. */
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
 

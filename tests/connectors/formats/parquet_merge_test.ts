@@ -1,17 +1,17 @@
 /** The option `merge` with real stores: the files that it makes, and what it does after a crash. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink.ts";
-import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
-import { s3Sink } from "../../../lib/builtin/s3/definition.ts";
-import { uploadPartBytesMin } from "../../../lib/builtin/s3/limits.ts";
-import { objectStore } from "../../../lib/builtin/s3/object_store.ts";
-import { driver as s3Driver } from "../../../lib/builtin/s3/sink.ts";
-import { digest } from "../../../lib/connector/digest.ts";
-import { FileMerger } from "../../../lib/connector/files/file_merger.ts";
-import { FileChanged } from "../../../lib/connector/files/folder_store.ts";
-import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
-import { parquetGroupBytes } from "../../../lib/formats/parquet/file_joiner.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink.ts";
+import { Bucket } from "../../../lib/connectors/s3/bucket.ts";
+import { s3Sink } from "../../../lib/connectors/s3/definition.ts";
+import { uploadPartBytesMin } from "../../../lib/connectors/s3/limits.ts";
+import { objectStore } from "../../../lib/connectors/s3/object_store.ts";
+import { driver as s3Driver } from "../../../lib/connectors/s3/sink.ts";
+import { digest } from "../../../lib/connectors/shared/contract/digest.ts";
+import { FileMerger } from "../../../lib/connectors/shared/files/file_merger.ts";
+import { FileChanged } from "../../../lib/connectors/shared/files/folder_store.ts";
+import { AwsCredentials } from "../../../lib/connectors/shared/login/aws_credentials.ts";
+import { parquetGroupBytes } from "../../../lib/connectors/shared/formats/parquet/file_joiner.ts";
 import {
   bytesOf,
   openSink,

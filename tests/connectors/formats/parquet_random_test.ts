@@ -1,15 +1,15 @@
 /** Random JSON, over several runs into one folder or one file: each record loads, keeps its values, and has the same columns. */
 import { globSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink.ts";
-import { changedColumns } from "../../../lib/formats/parquet/column_choice.ts";
-import { factsOf } from "../../../lib/formats/parquet/file_facts.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink.ts";
+import { changedColumns } from "../../../lib/connectors/shared/formats/parquet/column_choice.ts";
+import { factsOf } from "../../../lib/connectors/shared/formats/parquet/file_facts.ts";
 import {
   exactJson,
   isMembers,
   unscaledOf,
-} from "../../../lib/formats/typed_values.ts";
+} from "../../../lib/connectors/shared/formats/typed_values.ts";
 import {
   bytesOf,
   openSink,

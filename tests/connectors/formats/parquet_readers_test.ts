@@ -3,9 +3,9 @@
  * is a new sink that knows only the files.
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink.ts";
-import type { DataType } from "../../../lib/table/data_type.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink.ts";
+import type { DataType } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {
   bytesOf,

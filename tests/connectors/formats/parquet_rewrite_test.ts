@@ -1,12 +1,12 @@
 /** Earlier files get a wider schema, and no row is lost or repeated: with two routers, a merge, a crash and S3. */
 import { globSync } from "node:fs";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink.ts";
-import { SinkFolder } from "../../../lib/builtin/file/sink_folder.ts";
-import { FileChanged } from "../../../lib/connector/files/folder_store.ts";
-import { rewrittenBytesMax } from "../../../lib/connector/files/folder_rewrite.ts";
-import type { DataType } from "../../../lib/table/data_type.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink.ts";
+import { SinkFolder } from "../../../lib/connectors/file/sink_folder.ts";
+import { FileChanged } from "../../../lib/connectors/shared/files/folder_store.ts";
+import { rewrittenBytesMax } from "../../../lib/connectors/shared/files/folder_rewrite.ts";
+import type { DataType } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {
   bytesOf,

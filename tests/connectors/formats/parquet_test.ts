@@ -2,10 +2,10 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
-import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
-import { driver as s3Writer } from "../../../lib/builtin/s3/sink.ts";
-import { driver as s3Reader } from "../../../lib/builtin/s3/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+import { s3Sink, s3Source } from "../../../lib/connectors/s3/definition.ts";
+import { driver as s3Writer } from "../../../lib/connectors/s3/sink.ts";
+import { driver as s3Reader } from "../../../lib/connectors/s3/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   openSink,
   optionsOf,

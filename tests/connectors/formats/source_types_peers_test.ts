@@ -1,9 +1,9 @@
 /** The types of Parquet files and of PostgreSQL reach Parquet files, as pyarrow and DuckDB read them. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { changeType } from "../../../lib/builtin/postgres/changes/change_type.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import type { Column } from "../../../lib/builtin/postgres/wire/pgoutput.ts";
-import { driver as tables } from "../../../lib/builtin/postgres/sink/writer.ts";
+import { changeType } from "../../../lib/connectors/postgres/changes/change_type.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import type { Column } from "../../../lib/connectors/postgres/wire/pgoutput.ts";
+import { driver as tables } from "../../../lib/connectors/postgres/sink/writer.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {
   openSink,

@@ -1,8 +1,8 @@
 /** Sinks that write Parquet with the types that a source has announced. */
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver as files } from "../../../lib/builtin/file/sink.ts";
-import type { StageContext } from "../../../lib/connector/contract.ts";
-import { messageFormat } from "../../../lib/formats/message_codec.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver as files } from "../../../lib/connectors/file/sink.ts";
+import type { StageContext } from "../../../lib/connectors/shared/contract/contract.ts";
+import { messageFormat } from "../../../lib/connectors/shared/formats/message_codec.ts";
 import type { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";

@@ -1,6 +1,6 @@
 /** Goal: a function can import files and packages. Method: the real bundler, and the real sandbox. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { loadPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { loadPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
 import manifest from "../../../deno.json" with { type: "json" };
 import { ConveyorError } from "../../../lib/base/errors.ts";
 import { hosted, resultsOf } from "../../fixtures/drivers/function_calls.ts";

@@ -7,8 +7,8 @@ import {
 } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { readAnswer } from "../../../lib/data/function_answer.ts";
-import type { NetworkSettings } from "../../../lib/records/pipeline/types.ts";
+import { readAnswer } from "../../../lib/core/records/function_answer.ts";
+import type { NetworkSettings } from "../../../lib/core/topology/types.ts";
 import {
   hosted,
   noLimits,

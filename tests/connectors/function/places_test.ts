@@ -1,6 +1,6 @@
 /** Goal: a slow request leaves no other place of a function idle, and order, bounds and stops hold. Method: held answers. */
 import { assert, assertEquals } from "@std/assert";
-import { readAnswer } from "../../../lib/data/function_answer.ts";
+import { readAnswer } from "../../../lib/core/records/function_answer.ts";
 import { resolveRetryPolicy } from "../../../lib/base/retry_option.ts";
 import {
   answeredIn,

@@ -3,12 +3,15 @@
  * `long`, the router is killed 60 times.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { asRecords } from "../../../lib/data/block_records.ts";
+import { asRecords } from "../../../lib/core/records/blocks/block_records.ts";
 import { ConveyorError } from "../../../lib/base/errors.ts";
 import { log } from "../../../lib/base/log.ts";
-import { driver } from "../../../lib/builtin/function/source.ts";
-import type { Reader, StageContext } from "../../../lib/connector/contract.ts";
-import { BatchView } from "../../../lib/data/batch_view.ts";
+import { driver } from "../../../lib/connectors/function/source.ts";
+import type {
+  Reader,
+  StageContext,
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import { BatchView } from "../../../lib/core/records/batch_view.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -1,6 +1,6 @@
 /** Goal: a stop or an edit wastes little work behind a slow request. Method: an answer that outlasts the usual time of a stop. */
 import { assert, assertEquals } from "@std/assert";
-import { drainTimeoutMs } from "../../../lib/net/limits.ts";
+import { drainTimeoutMs } from "../../../lib/core/net/limits.ts";
 import {
   answeredIn,
   askingFolder,

@@ -1,14 +1,14 @@
 /** The option `collect` with real servers and ports: a steady flow arrives whole, and in few batches. */
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
-import { collectMs } from "../../../lib/connector/source/limits.ts";
+import { collectMs } from "../../../lib/connectors/shared/source/limits.ts";
 import { numbers } from "../../fixtures/drivers/open_reader.ts";
 import { otlpRequest } from "../../fixtures/formats/otlp_samples.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
-import { redisCollectNewEntriesMin } from "../../../lib/builtin/redis/trim_margin.ts";
-import { paceBurstBatches } from "../../../lib/connector/source/pace.ts";
+import { redisCollectNewEntriesMin } from "../../../lib/connectors/redis/trim_margin.ts";
+import { paceBurstBatches } from "../../../lib/connectors/shared/source/pace.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { redisMissing, RedisServer } from "../servers/redis.ts";

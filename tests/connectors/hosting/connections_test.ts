@@ -1,10 +1,10 @@
 /** Many sinks write to one server at once. A proxy counts their connections, and sees the idle ones close. */
 import { assertEquals, assertLessOrEqual } from "@std/assert";
-import { specOf } from "../../../lib/builtin/connectors.ts";
-import { bufferWriter } from "../../../lib/builtin/jetstream/definition.ts";
-import { brokerConnectionsMax } from "../../../lib/connector/connection/limits.ts";
-import type { SinkDriver } from "../../../lib/connector/contract.ts";
-import type { Spec } from "../../../lib/connector/definition.ts";
+import { specOf } from "../../../lib/connectors/connectors.ts";
+import { bufferWriter } from "../../../lib/connectors/jetstream/definition.ts";
+import { brokerConnectionsMax } from "../../../lib/connectors/shared/connection/limits.ts";
+import type { SinkDriver } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { Spec } from "../../../lib/connectors/shared/contract/definition.ts";
 import {
   openSink,
   optionsOf,

@@ -11,7 +11,7 @@ import { until } from "../../fixtures/time/until.ts";
 Deno.test("an idle source shows its dead server and its blocked thread, and recovers from both", () =>
   inFolder(async (cwd) => {
     const driver = import.meta.resolve(
-      "../../../lib/builtin/generate/source.ts",
+      "../../../lib/connectors/generate/source.ts",
     );
     const imports = {
       ...config.imports,

@@ -15,7 +15,7 @@ import { ticks, upTo } from "./ticks.ts";
 
 async function withCrashingSink(folder: string): Promise<HostedRouter> {
   const driver = import.meta.resolve(
-    "../../../lib/builtin/log/sink.ts",
+    "../../../lib/connectors/log/sink.ts",
   );
   const imports = {
     ...config.imports,

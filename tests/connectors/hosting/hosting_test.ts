@@ -6,8 +6,8 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
-import { serveSink } from "../../../lib/kit/serve_sink.ts";
-import { serveSource } from "../../../lib/kit/serve_source.ts";
+import { serveSink } from "../../../lib/sdk/serve_sink.ts";
+import { serveSource } from "../../../lib/sdk/serve_source.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { pageExample } from "../recipes/page_example.ts";

@@ -1,6 +1,6 @@
 /** A source without a router, for the tests of lag. */
-import { connectorNamed } from "../../../lib/builtin/connectors.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+import { connectorNamed } from "../../../lib/connectors/connectors.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   optionsOf,
   Reading,

@@ -3,10 +3,10 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { cpSync, readdirSync } from "node:fs";
 import { Code } from "../../../lib/base/errors.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver as fileDriver } from "../../../lib/builtin/file/sink_driver.ts";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import { driver as sqliteDriver } from "../../../lib/builtin/sqlite/sink_driver.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver as fileDriver } from "../../../lib/connectors/file/sink_driver.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/connectors/sqlite/sink_driver.ts";
 import {
   openSink,
   optionsOf,

@@ -1,7 +1,7 @@
 /** Goal: each record reaches the PostgreSQL table that it names, and no other. Method: the drivers, with odd values. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver as postgresDriver } from "../../../lib/builtin/postgres/sink.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver as postgresDriver } from "../../../lib/connectors/postgres/sink.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -1,9 +1,12 @@
 /** What the sink concludes from an answer, and the source from a charset. Each test runs the step that its error names. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { httpSink, httpSource } from "../../../lib/builtin/http/definition.ts";
-import { recordsOfRequest } from "../../../lib/builtin/http/request_records.ts";
-import { driver } from "../../../lib/builtin/http/sink.ts";
+import {
+  httpSink,
+  httpSource,
+} from "../../../lib/connectors/http/definition.ts";
+import { recordsOfRequest } from "../../../lib/connectors/http/request_records.ts";
+import { driver } from "../../../lib/connectors/http/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

@@ -4,14 +4,17 @@ import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { retryAfterMs } from "../../../lib/base/retry_after.ts";
-import { Backlog } from "../../../lib/connector/backlog.ts";
-import { httpSink, httpSource } from "../../../lib/builtin/http/definition.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/http/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/http/source.ts";
+import { Backlog } from "../../../lib/connectors/shared/contract/backlog.ts";
+import {
+  httpSink,
+  httpSource,
+} from "../../../lib/connectors/http/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/http/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/http/source.ts";
 import type {
   Deliver,
   Listener,
-} from "../../../lib/connector/listener_contract.ts";
+} from "../../../lib/connectors/shared/contract/listener_contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

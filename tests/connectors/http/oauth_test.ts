@@ -1,10 +1,10 @@
 /** The `http` sink logs in at a token server, and sends to a server that takes only the latest token. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { httpSink } from "../../../lib/builtin/http/definition.ts";
-import { driver } from "../../../lib/builtin/http/sink.ts";
-import { Faults } from "../../../lib/records/pipeline/faults.ts";
+import { httpSink } from "../../../lib/connectors/http/definition.ts";
+import { driver } from "../../../lib/connectors/http/sink.ts";
+import { Faults } from "../../../lib/core/topology/faults.ts";
 import { Trial } from "../../contract/acceptance/trial.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

@@ -2,12 +2,12 @@
 import { createHmac } from "node:crypto";
 import { assertEquals, assertRejects } from "@std/assert";
 import { nextTurn } from "../../../lib/base/pause.ts";
-import { httpSource } from "../../../lib/builtin/http/definition.ts";
-import { driver } from "../../../lib/builtin/http/source.ts";
-import { Backlog } from "../../../lib/connector/backlog.ts";
-import type { Listener } from "../../../lib/connector/listener_contract.ts";
-import { Channel } from "../../../lib/net/channel.ts";
-import { exportMethod } from "../../../lib/builtin/otlp/protocol.ts";
+import { httpSource } from "../../../lib/connectors/http/definition.ts";
+import { driver } from "../../../lib/connectors/http/source.ts";
+import { Backlog } from "../../../lib/connectors/shared/contract/backlog.ts";
+import type { Listener } from "../../../lib/connectors/shared/contract/listener_contract.ts";
+import { Channel } from "../../../lib/core/net/channel.ts";
+import { exportMethod } from "../../../lib/connectors/otlp/protocol.ts";
 import {
   bytesOf,
   optionsOf,

@@ -7,11 +7,14 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Webhook } from "standardwebhooks";
 import { Code } from "../../../lib/base/errors.ts";
-import { httpSink, httpSource } from "../../../lib/builtin/http/definition.ts";
-import { Backlog } from "../../../lib/connector/backlog.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/http/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/http/source.ts";
-import type { Listener } from "../../../lib/connector/listener_contract.ts";
+import {
+  httpSink,
+  httpSource,
+} from "../../../lib/connectors/http/definition.ts";
+import { Backlog } from "../../../lib/connectors/shared/contract/backlog.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/http/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/http/source.ts";
+import type { Listener } from "../../../lib/connectors/shared/contract/listener_contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

@@ -1,8 +1,8 @@
 /** What the `http` sink says about a server that may store nothing. */
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { httpSink } from "../../../lib/builtin/http/definition.ts";
-import { driver } from "../../../lib/builtin/http/sink.ts";
+import { httpSink } from "../../../lib/connectors/http/definition.ts";
+import { driver } from "../../../lib/connectors/http/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";

@@ -4,9 +4,9 @@ import { Code } from "../../../lib/base/errors.ts";
 import {
   kafkaSink,
   kafkaSource,
-} from "../../../lib/builtin/kafka/definition.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/kafka/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/kafka/source.ts";
+} from "../../../lib/connectors/kafka/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/kafka/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/kafka/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { payloadsOf } from "../../fixtures/drivers/open_reader.ts";

@@ -5,9 +5,9 @@ import { Code } from "../../../lib/base/errors.ts";
 import {
   kafkaSink,
   kafkaSource,
-} from "../../../lib/builtin/kafka/definition.ts";
-import { driver } from "../../../lib/builtin/kafka/sink.ts";
-import { driver as source } from "../../../lib/builtin/kafka/source.ts";
+} from "../../../lib/connectors/kafka/definition.ts";
+import { driver } from "../../../lib/connectors/kafka/sink.ts";
+import { driver as source } from "../../../lib/connectors/kafka/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";

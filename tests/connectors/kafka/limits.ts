@@ -7,9 +7,9 @@ import {
 } from "@platformatic/kafka";
 import { assertEquals, assertLessOrEqual, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { kafkaSink } from "../../../lib/builtin/kafka/definition.ts";
-import { driver } from "../../../lib/builtin/kafka/sink.ts";
-import { brokerConnectionsMax } from "../../../lib/connector/connection/limits.ts";
+import { kafkaSink } from "../../../lib/connectors/kafka/definition.ts";
+import { driver } from "../../../lib/connectors/kafka/sink.ts";
+import { brokerConnectionsMax } from "../../../lib/connectors/shared/connection/limits.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { until } from "../../fixtures/time/until.ts";

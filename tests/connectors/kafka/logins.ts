@@ -2,9 +2,9 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { kafkaSource } from "../../../lib/builtin/kafka/definition.ts";
-import { TopicClient } from "../../../lib/builtin/kafka/topic_client.ts";
-import { OAuthTokens } from "../../../lib/connector/login/oauth_tokens.ts";
+import { kafkaSource } from "../../../lib/connectors/kafka/definition.ts";
+import { TopicClient } from "../../../lib/connectors/kafka/topic_client.ts";
+import { OAuthTokens } from "../../../lib/connectors/shared/login/oauth_tokens.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TokenServer } from "../../fixtures/mocks/token_server.ts";

@@ -1,8 +1,8 @@
 /** `msk_iam` with roles, against mocks of the broker and of the endpoints for credentials. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { kafkaSource } from "../../../lib/builtin/kafka/definition.ts";
-import { driver } from "../../../lib/builtin/kafka/source.ts";
+import { kafkaSource } from "../../../lib/connectors/kafka/definition.ts";
+import { driver } from "../../../lib/connectors/kafka/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { openReader } from "../../fixtures/drivers/open_reader.ts";

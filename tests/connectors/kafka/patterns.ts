@@ -1,6 +1,6 @@
 /** The option `topics`. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { wordsOf } from "../../../lib/builtin/connectors.ts";
+import { wordsOf } from "../../../lib/connectors/connectors.ts";
 import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { payloadsOf } from "../../fixtures/drivers/open_reader.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -8,13 +8,13 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { kafkaDecodedBytesMax } from "../../../lib/builtin/kafka/source.ts";
+import { kafkaDecodedBytesMax } from "../../../lib/connectors/kafka/source.ts";
 import {
   kafkaCollectingPartitionsMax,
   kafkaLongPollMs,
-} from "../../../lib/builtin/kafka/broker_fetcher.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
-import { Pace } from "../../../lib/connector/source/pace.ts";
+} from "../../../lib/connectors/kafka/broker_fetcher.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
+import { Pace } from "../../../lib/connectors/shared/source/pace.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { bytesOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import { assertRead, payloadsOf } from "../../fixtures/drivers/open_reader.ts";

@@ -1,9 +1,9 @@
 /** A broker that answers late, or stops answering behind a connection that has worked before. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
-import { kafkaSource } from "../../../lib/builtin/kafka/definition.ts";
-import { metadata } from "../../../lib/builtin/kafka/requests.ts";
-import { TopicClient } from "../../../lib/builtin/kafka/topic_client.ts";
+import { kafkaSource } from "../../../lib/connectors/kafka/definition.ts";
+import { metadata } from "../../../lib/connectors/kafka/requests.ts";
+import { TopicClient } from "../../../lib/connectors/kafka/topic_client.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { MockKafka } from "../../fixtures/mocks/kafka/cluster.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -12,7 +12,7 @@ import {
   idsIn,
   mirrorOn,
   sinkOn,
-} from "../../lib/builtin/kafka/mock_stages.ts";
+} from "../../lib/connectors/kafka/mock_stages.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 
 testOrSkip(

@@ -6,18 +6,21 @@ import {
   ResourceTypes,
 } from "@platformatic/kafka";
 import { assertEquals } from "@std/assert";
-import { specOf } from "../../../lib/builtin/connectors.ts";
+import { specOf } from "../../../lib/connectors/connectors.ts";
 import {
   kafkaSink,
   kafkaSource,
-} from "../../../lib/builtin/kafka/definition.ts";
-import { driver as source } from "../../../lib/builtin/kafka/source.ts";
+} from "../../../lib/connectors/kafka/definition.ts";
+import { driver as source } from "../../../lib/connectors/kafka/source.ts";
 import type {
   SinkDriver,
   StageContext,
-} from "../../../lib/connector/contract.ts";
-import type { Reader, ReadStart } from "../../../lib/connector/contract.ts";
-import { loadDriver } from "../../../lib/hosting/worker/load_driver.ts";
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import type {
+  Reader,
+  ReadStart,
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import { loadDriver } from "../../../lib/router/hosting/worker/load_driver.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   bytesOf,

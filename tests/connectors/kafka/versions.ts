@@ -1,10 +1,10 @@
 /** The proxy lowers the versions that the broker lists, and the real broker answers the older requests. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { wordsOf } from "../../../lib/builtin/connectors.ts";
-import { kafkaPartitionFetchBytes } from "../../../lib/builtin/kafka/limits.ts";
-import { kafkaUnwatchedMs } from "../../../lib/builtin/kafka/broker_fetcher.ts";
-import { viewOf } from "../../../lib/data/byte_writer.ts";
+import { wordsOf } from "../../../lib/connectors/connectors.ts";
+import { kafkaPartitionFetchBytes } from "../../../lib/connectors/kafka/limits.ts";
+import { kafkaUnwatchedMs } from "../../../lib/connectors/kafka/broker_fetcher.ts";
+import { viewOf } from "../../../lib/core/records/byte_writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { numbers, payloadsOf } from "../../fixtures/drivers/open_reader.ts";

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals } from "@std/assert";
-import { unscaledOf } from "../../../lib/formats/typed_values.ts";
+import { unscaledOf } from "../../../lib/connectors/shared/formats/typed_values.ts";
 import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";

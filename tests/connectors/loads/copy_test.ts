@@ -1,6 +1,6 @@
 /** Goal: `copy` with servers gives what its printed pipeline gives. Method: its own process, on real servers. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { element } from "../../../lib/connector/login/aws_xml.ts";
+import { element } from "../../../lib/connectors/shared/login/aws_xml.ts";
 import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";

@@ -1,5 +1,5 @@
 /** A preload of the command. It appends the number of calls that have brought blocks to a sink to the file "blocks". */
-import { hasBlocks } from "../../../lib/data/block_wire.ts";
+import { hasBlocks } from "../../../lib/core/records/blocks/block_wire.ts";
 
 const { postMessage } = MessagePort.prototype;
 let calls = 0;

@@ -5,10 +5,10 @@
 import { globSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import { stringify } from "yaml";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
-import { binaryFormat } from "../../../lib/formats/binary_format.ts";
-import { RowList } from "../../../lib/formats/row_list.ts";
-import type { DataType } from "../../../lib/table/data_type.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
+import { binaryFormat } from "../../../lib/connectors/shared/formats/binary_format.ts";
+import { RowList } from "../../../lib/connectors/shared/formats/row_list.ts";
+import type { DataType } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { runServer } from "../../fixtures/process/server_process.ts";
 import {
   HostedRouter,

@@ -6,7 +6,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import type postgres from "postgres";
-import { isUserComment } from "../../../lib/sql/definitions/comments.ts";
+import { isUserComment } from "../../../lib/connectors/shared/sql/definitions/comments.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";

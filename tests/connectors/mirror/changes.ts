@@ -1,13 +1,16 @@
 /** Records for a mirror, as a source would send them. */
-import { type Block, BlockBuilder } from "../../../lib/data/block.ts";
-import type { CellForm } from "../../../lib/data/cell_json.ts";
+import {
+  type Block,
+  BlockBuilder,
+} from "../../../lib/core/records/blocks/block.ts";
+import type { CellForm } from "../../../lib/core/records/cell_json.ts";
 import {
   changeEntry,
   type Notice,
   positionText,
   type SourceTable,
   tableText,
-} from "../../../lib/data/table_change.ts";
+} from "../../../lib/core/records/table_change.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 

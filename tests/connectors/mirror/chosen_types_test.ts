@@ -1,9 +1,9 @@
 /** A PostgreSQL mirror writes into tables whose types the user has chosen. The test makes the records. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/mirror/sink.ts";
-import { mirrorInspector } from "../../../lib/builtin/postgres/mirror/inspector.ts";
-import type { StageContext } from "../../../lib/connector/contract.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/mirror/sink.ts";
+import { mirrorInspector } from "../../../lib/connectors/postgres/mirror/inspector.ts";
+import type { StageContext } from "../../../lib/connectors/shared/contract/contract.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import {
   openSink,

@@ -1,7 +1,7 @@
 /** What is special to a mirror in ClickHouse. The first steps make their own records, and the last ones run a pipeline. */
 import { gunzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { clickHouseSink } from "../../../lib/builtin/clickhouse/definition.ts";
+import { clickHouseSink } from "../../../lib/connectors/clickhouse/definition.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { pythonMissing } from "../servers/python_server.ts";

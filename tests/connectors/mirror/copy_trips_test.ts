@@ -1,10 +1,13 @@
 /** The round trips that the source of a mirror needs for a table and for a chunk. */
 import { assertEquals } from "@std/assert";
-import { driver as mysqlDriver } from "../../../lib/builtin/mysql/changes/source.ts";
-import { mysqlSource } from "../../../lib/builtin/mysql/source_definition.ts";
-import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
-import { driver as postgresDriver } from "../../../lib/builtin/postgres/source.ts";
-import type { Reader, StageContext } from "../../../lib/connector/contract.ts";
+import { driver as mysqlDriver } from "../../../lib/connectors/mysql/changes/source.ts";
+import { mysqlSource } from "../../../lib/connectors/mysql/source_definition.ts";
+import { postgresSource } from "../../../lib/connectors/postgres/definition.ts";
+import { driver as postgresDriver } from "../../../lib/connectors/postgres/source.ts";
+import type {
+  Reader,
+  StageContext,
+} from "../../../lib/connectors/shared/contract/contract.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   optionsOf,

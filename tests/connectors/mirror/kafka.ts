@@ -1,6 +1,6 @@
 /** Reads the topics of a mirror with the library's own decoder, and is the target `kafka` of the random test. */
 import { fetchV12 } from "@platformatic/kafka";
-import { identifier } from "../../../lib/sql/clauses.ts";
+import { identifier } from "../../../lib/connectors/shared/sql/clauses.ts";
 import type { Texts } from "../../contract/acceptance/mirror_subject.ts";
 import { type KafkaOptions, KafkaServer } from "../servers/kafka.ts";
 import { atBroker, metadataAt } from "../servers/kafka_leaders.ts";

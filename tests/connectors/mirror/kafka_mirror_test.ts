@@ -5,19 +5,19 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { FencedProducer } from "../../../lib/builtin/kafka/mirror/fenced_producer.ts";
-import { MirrorClient } from "../../../lib/builtin/kafka/mirror/mirror_client.ts";
+import { FencedProducer } from "../../../lib/connectors/kafka/mirror/fenced_producer.ts";
+import { MirrorClient } from "../../../lib/connectors/kafka/mirror/mirror_client.ts";
 import {
   KafkaTarget,
   type Reports,
-} from "../../../lib/builtin/kafka/mirror/target.ts";
+} from "../../../lib/connectors/kafka/mirror/target.ts";
 import {
   openTopic,
   withTemplate,
-} from "../../../lib/builtin/kafka/mirror/topics.ts";
-import { ByteWriter } from "../../../lib/data/byte_writer.ts";
-import { ChangeCursor } from "../../../lib/mirror/cursor.ts";
-import { MirrorSession } from "../../../lib/mirror/session.ts";
+} from "../../../lib/connectors/kafka/mirror/topics.ts";
+import { ByteWriter } from "../../../lib/core/records/byte_writer.ts";
+import { ChangeCursor } from "../../../lib/connectors/shared/mirror/cursor.ts";
+import { MirrorSession } from "../../../lib/connectors/shared/mirror/session.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import { codecOf, schemaOf } from "../../fixtures/formats/schema_samples.ts";
 import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";

@@ -6,7 +6,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { driver } from "../../../lib/builtin/kafka/mirror/sink.ts";
+import { driver } from "../../../lib/connectors/kafka/mirror/sink.ts";
 import { openSink } from "../../fixtures/drivers/direct_stage.ts";
 import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";
 import { assertTrips, Link } from "../../fixtures/net/link.ts";

@@ -1,6 +1,6 @@
 /** Calls the driver of a Kafka mirror without a router. */
-import { kafkaSink } from "../../../lib/builtin/kafka/definition.ts";
-import { driver } from "../../../lib/builtin/kafka/mirror/sink.ts";
+import { kafkaSink } from "../../../lib/connectors/kafka/definition.ts";
+import { driver } from "../../../lib/connectors/kafka/mirror/sink.ts";
 import {
   openSink,
   optionsOf,

@@ -1,11 +1,11 @@
 /** PostgreSQL and SQLite show only whole transactions. The test makes the records, and so decides where batches end. */
 import { assertEquals, assertRejects } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver as postgres } from "../../../lib/builtin/postgres/mirror/sink.ts";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import { driver as sqlite } from "../../../lib/builtin/sqlite/mirror/store.ts";
-import type { StageContext } from "../../../lib/connector/contract.ts";
-import { mirrorKeptPartBytes } from "../../../lib/mirror/limits.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver as postgres } from "../../../lib/connectors/postgres/mirror/sink.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
+import { driver as sqlite } from "../../../lib/connectors/sqlite/mirror/store.ts";
+import type { StageContext } from "../../../lib/connectors/shared/contract/contract.ts";
+import { mirrorKeptPartBytes } from "../../../lib/connectors/shared/mirror/limits.ts";
 import {
   type DirectSink,
   openSink,

@@ -3,7 +3,7 @@ import type {
   ReadGap,
   SinkGaps,
   StageMemory,
-} from "../../../lib/connector/contract.ts";
+} from "../../../lib/connectors/shared/contract/contract.ts";
 
 export class Memory implements StageMemory, SinkGaps {
   readonly #texts = new Map<string, string>();

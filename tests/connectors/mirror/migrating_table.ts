@@ -4,13 +4,13 @@
  */
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import type { StageContext } from "../../../lib/connector/contract.ts";
+import type { StageContext } from "../../../lib/connectors/shared/contract/contract.ts";
 import type {
   SourceColumn,
   SourcePartition,
   TableNotice,
-} from "../../../lib/data/table_change.ts";
-import { waitsName } from "../../../lib/mirror/copy_report.ts";
+} from "../../../lib/core/records/table_change.ts";
+import { waitsName } from "../../../lib/connectors/shared/mirror/copy_report.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import {
   type DirectSink,

@@ -1,7 +1,7 @@
 /** What is special to a mirror in OpenSearch. The first steps make their own records, and the last ones run a pipeline. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
-import { driver as elasticsearchMirror } from "../../../lib/builtin/elasticsearch/mirror/store.ts";
+import { elasticsearchSink } from "../../../lib/connectors/elasticsearch/definition.ts";
+import { driver as elasticsearchMirror } from "../../../lib/connectors/elasticsearch/mirror/store.ts";
 import {
   openSink,
   optionsOf,

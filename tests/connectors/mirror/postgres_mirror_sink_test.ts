@@ -1,10 +1,10 @@
 /** The PostgreSQL mirror with records that the test makes, for repeats and races that a source rarely shows. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/mirror/sink.ts";
-import { BatchView } from "../../../lib/data/batch_view.ts";
-import { BlockBatch } from "../../../lib/data/block_batch.ts";
-import type { CellForm } from "../../../lib/data/cell_json.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/mirror/sink.ts";
+import { BatchView } from "../../../lib/core/records/batch_view.ts";
+import { BlockBatch } from "../../../lib/core/records/blocks/block_batch.ts";
+import type { CellForm } from "../../../lib/core/records/cell_json.ts";
 import {
   openSink,
   optionsOf,

@@ -1,7 +1,7 @@
 /** The round trips of a mirror to its PostgreSQL target, and the transaction that small tables share. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/mirror/sink.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/mirror/sink.ts";
 import {
   openSink,
   optionsOf,

@@ -1,6 +1,6 @@
 /** A pipeline of the random test, and the operator who watches it. */
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
 import type { PipelineStatus } from "../../../proto/messages/router.ts";
 import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";

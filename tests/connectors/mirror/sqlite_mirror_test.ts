@@ -1,6 +1,6 @@
 /** What is special to a mirror in SQLite. The first steps make their own records, and the last ones run a pipeline. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { Changes } from "./changes.ts";

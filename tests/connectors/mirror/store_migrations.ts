@@ -1,6 +1,6 @@
 /** The steps of migrations in ClickHouse, OpenSearch and SQLite. `deno task kills mirror --kinds` has a real source. */
 import { assertEquals, assertRejects } from "@std/assert";
-import type { Spec } from "../../../lib/connector/definition.ts";
+import type { Spec } from "../../../lib/connectors/shared/contract/definition.ts";
 import { MigratingTable } from "./migrating_table.ts";
 import { trialOf } from "./store_steps.ts";
 import type { StoreTarget } from "./stores.ts";

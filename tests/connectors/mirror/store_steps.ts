@@ -3,9 +3,9 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import type {
   SinkDriver,
   StageContext,
-} from "../../../lib/connector/contract.ts";
-import type { Spec } from "../../../lib/connector/definition.ts";
-import type { MirrorInspector } from "../../../lib/connector/inspection.ts";
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import type { Spec } from "../../../lib/connectors/shared/contract/definition.ts";
+import type { MirrorInspector } from "../../../lib/connectors/shared/contract/inspection.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import {

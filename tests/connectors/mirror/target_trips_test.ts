@@ -1,11 +1,11 @@
 /** The round trips that each kind of target costs a mirror of many small tables. SQLite has no server, and MySQL is no target. */
 import { assert, assertEquals } from "@std/assert";
-import { clickHouseSink } from "../../../lib/builtin/clickhouse/definition.ts";
-import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
-import { kafkaSink } from "../../../lib/builtin/kafka/definition.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import type { SinkDriver } from "../../../lib/connector/contract.ts";
-import type { Spec } from "../../../lib/connector/definition.ts";
+import { clickHouseSink } from "../../../lib/connectors/clickhouse/definition.ts";
+import { elasticsearchSink } from "../../../lib/connectors/elasticsearch/definition.ts";
+import { kafkaSink } from "../../../lib/connectors/kafka/definition.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import type { SinkDriver } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { Spec } from "../../../lib/connectors/shared/contract/definition.ts";
 import {
   openSink,
   optionsOf,

@@ -1,6 +1,6 @@
 /** The targets of the random test. A new mirror needs one more entry in `targets`. */
 import type postgres from "postgres";
-import { identifier } from "../../../lib/sql/clauses.ts";
+import { identifier } from "../../../lib/connectors/shared/sql/clauses.ts";
 import type { Texts } from "../../contract/acceptance/mirror_subject.ts";
 import type { KafkaOptions } from "../servers/kafka.ts";
 import { type PostgresOptions, PostgresServer } from "../servers/postgres.ts";

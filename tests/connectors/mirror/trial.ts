@@ -1,7 +1,7 @@
 /** A mirror from PostgreSQL to PostgreSQL in a router, with the pipeline file that a user writes. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import postgres from "postgres";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import type { TestRouter } from "../../fixtures/routers/test_router.ts";
 import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -4,7 +4,7 @@
  * target's statistics tell how many rows were compared. With `-- long`, the source is PostgreSQL 18.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { digestBuckets } from "../../../lib/mirror/limits.ts";
+import { digestBuckets } from "../../../lib/connectors/shared/mirror/limits.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";

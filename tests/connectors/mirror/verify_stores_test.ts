@@ -3,7 +3,7 @@
  * argument `long`.
  */
 import { assertEquals } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { openSearchMissing } from "../servers/opensearch.ts";

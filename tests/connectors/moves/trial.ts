@@ -1,6 +1,6 @@
 /** Three routers with one pipeline from the orders to each target, and all links between these parts. */
 import { assertEquals } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import type {
   ServerProcess,

@@ -1,6 +1,6 @@
 /** Foreign keys that change rows, which the binlog lacks. `SEED` chooses the random writes. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Connection } from "../../../lib/builtin/mysql/connection.ts";
+import { Connection } from "../../../lib/connectors/mysql/connection.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -1,13 +1,13 @@
 /** Runs the driver of changes without a router. */
 import { assertMatch } from "@std/assert";
-import { asRecords } from "../../../lib/data/block_records.ts";
-import { driver } from "../../../lib/builtin/mysql/changes/source.ts";
-import { mysqlSource } from "../../../lib/builtin/mysql/source_definition.ts";
+import { asRecords } from "../../../lib/core/records/blocks/block_records.ts";
+import { driver } from "../../../lib/connectors/mysql/changes/source.ts";
+import { mysqlSource } from "../../../lib/connectors/mysql/source_definition.ts";
 import type {
   Reader,
   ReadGap,
   ReadRecords,
-} from "../../../lib/connector/contract.ts";
+} from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   optionsOf,
   stageOf,

@@ -3,11 +3,11 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import {
   firstCursor,
   resumption,
-} from "../../../lib/builtin/mysql/changes/gaps.ts";
-import { serverLogOf } from "../../../lib/builtin/mysql/changes/server_log.ts";
-import { driver } from "../../../lib/builtin/mysql/changes/source.ts";
-import { withConnection } from "../../../lib/builtin/mysql/connection.ts";
-import { mysqlSource } from "../../../lib/builtin/mysql/source_definition.ts";
+} from "../../../lib/connectors/mysql/changes/gaps.ts";
+import { serverLogOf } from "../../../lib/connectors/mysql/changes/server_log.ts";
+import { driver } from "../../../lib/connectors/mysql/changes/source.ts";
+import { withConnection } from "../../../lib/connectors/mysql/connection.ts";
+import { mysqlSource } from "../../../lib/connectors/mysql/source_definition.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   optionsOf,

@@ -11,16 +11,16 @@ import { seededRandom } from "../../fixtures/seeded_random.ts";
 import {
   DamagedBinlog,
   UnknownInBinlog,
-} from "../../../lib/builtin/mysql/binlog/bytes.ts";
-import { charsetByRule } from "../../../lib/builtin/mysql/binlog/charsets.ts";
-import { BinlogDecoder } from "../../../lib/builtin/mysql/binlog/decoder.ts";
-import { alterationOf } from "../../../lib/builtin/mysql/binlog/alteration.ts";
-import type { Rows } from "../../../lib/builtin/mysql/binlog/rows.ts";
-import { GtidSet } from "../../../lib/builtin/mysql/binlog/gtid_set.ts";
-import { ChangeRecords } from "../../../lib/builtin/mysql/changes/change_records.ts";
-import { streamTableOf } from "../../../lib/builtin/mysql/changes/stream_table.ts";
-import { Transaction } from "../../../lib/builtin/mysql/changes/transactions.ts";
-import { viewOf } from "../../../lib/data/byte_writer.ts";
+} from "../../../lib/connectors/mysql/binlog/bytes.ts";
+import { charsetByRule } from "../../../lib/connectors/mysql/binlog/charsets.ts";
+import { BinlogDecoder } from "../../../lib/connectors/mysql/binlog/decoder.ts";
+import { alterationOf } from "../../../lib/connectors/mysql/binlog/alteration.ts";
+import type { Rows } from "../../../lib/connectors/mysql/binlog/rows.ts";
+import { GtidSet } from "../../../lib/connectors/mysql/binlog/gtid_set.ts";
+import { ChangeRecords } from "../../../lib/connectors/mysql/changes/change_records.ts";
+import { streamTableOf } from "../../../lib/connectors/mysql/changes/stream_table.ts";
+import { Transaction } from "../../../lib/connectors/mysql/changes/transactions.ts";
+import { viewOf } from "../../../lib/core/records/byte_writer.ts";
 import { stageOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { Source, testOnBoth } from "./change_source.ts";

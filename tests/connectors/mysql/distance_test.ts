@@ -1,6 +1,6 @@
 /** The numbers of round trips to a distant MySQL. */
 import { assertEquals } from "@std/assert";
-import { mysqlSink } from "../../../lib/builtin/mysql/definition.ts";
+import { mysqlSink } from "../../../lib/connectors/mysql/definition.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";

@@ -1,6 +1,6 @@
 /** The options that make a copy of MySQL or MariaDB in PostgreSQL fit an application. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { requireZone } from "../../../lib/builtin/postgres/mirror/fitting_check.ts";
+import { requireZone } from "../../../lib/connectors/postgres/mirror/fitting_check.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";

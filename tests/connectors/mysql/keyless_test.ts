@@ -1,6 +1,6 @@
 /** Tables without a key, which a mirror copies whole after changes. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { mysqlKeylessRowsMax } from "../../../lib/builtin/mysql/limits.ts";
+import { mysqlKeylessRowsMax } from "../../../lib/connectors/mysql/limits.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { withConnection } from "../../../lib/builtin/mysql/connection.ts";
+import { withConnection } from "../../../lib/connectors/mysql/connection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { tlsFolder } from "../servers/server_program.ts";

@@ -1,11 +1,11 @@
 /** Runs what `apply` advises, beside a running application and with the rights that a provider gives. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { checkSource } from "../../../lib/builtin/mysql/changes/check.ts";
-import { withConnection } from "../../../lib/builtin/mysql/connection.ts";
-import { mysqlSink } from "../../../lib/builtin/mysql/definition.ts";
-import { driver as sink } from "../../../lib/builtin/mysql/sink.ts";
-import { mysqlSource } from "../../../lib/builtin/mysql/source_definition.ts";
+import { checkSource } from "../../../lib/connectors/mysql/changes/check.ts";
+import { withConnection } from "../../../lib/connectors/mysql/connection.ts";
+import { mysqlSink } from "../../../lib/connectors/mysql/definition.ts";
+import { driver as sink } from "../../../lib/connectors/mysql/sink.ts";
+import { mysqlSource } from "../../../lib/connectors/mysql/source_definition.ts";
 import {
   openSink,
   optionsOf,

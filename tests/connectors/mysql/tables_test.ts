@@ -2,10 +2,10 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import {
   mysqlSink,
   mysqlSource,
-} from "../../../lib/builtin/mysql/definition.ts";
-import { driver as source } from "../../../lib/builtin/mysql/source.ts";
-import { driver } from "../../../lib/builtin/mysql/sink.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+} from "../../../lib/connectors/mysql/definition.ts";
+import { driver as source } from "../../../lib/connectors/mysql/source.ts";
+import { driver } from "../../../lib/connectors/mysql/sink.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   bytesOf,
   openSink,

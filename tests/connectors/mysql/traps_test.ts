@@ -1,10 +1,10 @@
 /** Ways in which readers of a binlog are known to fail, apart from values, statements and gaps. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { withConnection } from "../../../lib/builtin/mysql/connection.ts";
+import { withConnection } from "../../../lib/connectors/mysql/connection.ts";
 import {
   logEnd,
   Visibility,
-} from "../../../lib/builtin/mysql/backfill/log_marks.ts";
+} from "../../../lib/connectors/mysql/backfill/log_marks.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Source, testOnBoth } from "./change_source.ts";

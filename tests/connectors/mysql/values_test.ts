@@ -1,6 +1,6 @@
 /** Each type and each charset, by the stream and by the copy. The oracle is the server's own `select`. */
 import { assert, assertEquals } from "@std/assert";
-import { request } from "../../../lib/builtin/mysql/backfill/requests.ts";
+import { request } from "../../../lib/connectors/mysql/backfill/requests.ts";
 import { Source, testOnBoth } from "./change_source.ts";
 
 const text = "json_quote(convert(v using utf8mb4))";

@@ -6,9 +6,9 @@ import {
   assertNotEquals,
   assertRejects,
 } from "@std/assert";
-import { natsSource } from "../../../lib/builtin/nats/definition.ts";
-import { natsPullMessages } from "../../../lib/builtin/nats/ordered_consumer.ts";
-import { driver } from "../../../lib/builtin/nats/source.ts";
+import { natsSource } from "../../../lib/connectors/nats/definition.ts";
+import { natsPullMessages } from "../../../lib/connectors/nats/ordered_consumer.ts";
+import { driver } from "../../../lib/connectors/nats/source.ts";
 import { optionsOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import {
   assertRead,

@@ -1,8 +1,8 @@
 /** `nats` against a mock of its server. */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { natsSink } from "../../../lib/builtin/nats/definition.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/nats/sink.ts";
+import { natsSink } from "../../../lib/connectors/nats/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/nats/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 

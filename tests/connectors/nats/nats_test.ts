@@ -1,11 +1,14 @@
 import type { StreamConfig } from "@nats-io/jetstream";
 import { assertEquals, assertLessOrEqual, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { withNats } from "../../../lib/builtin/nats/connection.ts";
-import { natsSink, natsSource } from "../../../lib/builtin/nats/definition.ts";
-import { noStreamAnswers } from "../../../lib/builtin/nats/publisher.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/nats/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/nats/source.ts";
+import { withNats } from "../../../lib/connectors/nats/connection.ts";
+import {
+  natsSink,
+  natsSource,
+} from "../../../lib/connectors/nats/definition.ts";
+import { noStreamAnswers } from "../../../lib/connectors/nats/publisher.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/nats/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/nats/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

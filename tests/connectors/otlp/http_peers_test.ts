@@ -4,10 +4,10 @@ import {
   otlpSink,
   type Signal,
   signals,
-} from "../../../lib/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/builtin/otlp/messages.ts";
-import { driver } from "../../../lib/builtin/otlp/sink.ts";
-import { decode } from "../../../lib/builtin/otlp/transcoding.ts";
+} from "../../../lib/connectors/otlp/definition.ts";
+import { requests } from "../../../lib/connectors/otlp/messages.ts";
+import { driver } from "../../../lib/connectors/otlp/sink.ts";
+import { decode } from "../../../lib/connectors/otlp/transcoding.ts";
 import {
   openSink,
   optionsOf,

@@ -1,7 +1,7 @@
 /** The protocols and requests of the tests of `otlp` over HTTP. */
-import type { Signal } from "../../../lib/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/builtin/otlp/messages.ts";
-import { encode } from "../../../lib/builtin/otlp/transcoding.ts";
+import type { Signal } from "../../../lib/connectors/otlp/definition.ts";
+import { requests } from "../../../lib/connectors/otlp/messages.ts";
+import { encode } from "../../../lib/connectors/otlp/transcoding.ts";
 import { otlpSamples } from "../../fixtures/formats/otlp_samples.ts";
 
 export const protocols = ["grpc", "http/protobuf", "http/json"] as const;

@@ -1,11 +1,11 @@
 /** `otlp` over HTTP, with compression and with `split`, against a mock. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { otlpSink } from "../../../lib/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/builtin/otlp/messages.ts";
-import { driver } from "../../../lib/builtin/otlp/sink.ts";
-import { encode } from "../../../lib/builtin/otlp/transcoding.ts";
-import { compressed } from "../../../lib/formats/compression.ts";
+import { otlpSink } from "../../../lib/connectors/otlp/definition.ts";
+import { requests } from "../../../lib/connectors/otlp/messages.ts";
+import { driver } from "../../../lib/connectors/otlp/sink.ts";
+import { encode } from "../../../lib/connectors/otlp/transcoding.ts";
+import { compressed } from "../../../lib/connectors/shared/formats/compression.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -1,11 +1,11 @@
 /** An `otlp` source without a router. */
-import { Backlog } from "../../../lib/connector/backlog.ts";
-import { otlpSource } from "../../../lib/builtin/otlp/definition.ts";
-import { driver } from "../../../lib/builtin/otlp/source.ts";
+import { Backlog } from "../../../lib/connectors/shared/contract/backlog.ts";
+import { otlpSource } from "../../../lib/connectors/otlp/definition.ts";
+import { driver } from "../../../lib/connectors/otlp/source.ts";
 import type {
   Deliver,
   Listener,
-} from "../../../lib/connector/listener_contract.ts";
+} from "../../../lib/connectors/shared/contract/listener_contract.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 

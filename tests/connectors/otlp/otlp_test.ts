@@ -1,14 +1,14 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { inTime } from "../../../lib/base/pause.ts";
-import { otlpSink } from "../../../lib/builtin/otlp/definition.ts";
+import { otlpSink } from "../../../lib/connectors/otlp/definition.ts";
 import {
   exportMethod,
   serviceNames,
-} from "../../../lib/builtin/otlp/protocol.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/otlp/sink.ts";
-import { drainTimeoutMs } from "../../../lib/net/limits.ts";
-import { RpcServer } from "../../../lib/net/rpc/server.ts";
+} from "../../../lib/connectors/otlp/protocol.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/otlp/sink.ts";
+import { drainTimeoutMs } from "../../../lib/core/net/limits.ts";
+import { RpcServer } from "../../../lib/core/net/rpc/server.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

@@ -1,8 +1,8 @@
 /** `otlp` between the Python SDK and a server in Python. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { otlpSink } from "../../../lib/builtin/otlp/definition.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/otlp/sink.ts";
+import { otlpSink } from "../../../lib/connectors/otlp/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/otlp/sink.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

@@ -1,8 +1,11 @@
 /** Split records of `otlp` on their way to the Collector. */
 import { assertEquals } from "@std/assert";
-import { type Signal, signals } from "../../../lib/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/builtin/otlp/messages.ts";
-import { decode } from "../../../lib/builtin/otlp/transcoding.ts";
+import {
+  type Signal,
+  signals,
+} from "../../../lib/connectors/otlp/definition.ts";
+import { requests } from "../../../lib/connectors/otlp/messages.ts";
+import { decode } from "../../../lib/connectors/otlp/transcoding.ts";
 import { otlpSamples } from "../../fixtures/formats/otlp_samples.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { Collector, collectorMissing } from "../servers/collector.ts";

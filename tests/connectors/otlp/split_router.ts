@@ -1,7 +1,7 @@
 /** A pipeline of split `otlp` records, and its requests. */
 import { assertEquals } from "@std/assert";
 import { DeadLetterClient } from "../../../clients/dead_letter_client.ts";
-import type { Signal } from "../../../lib/builtin/otlp/definition.ts";
+import type { Signal } from "../../../lib/connectors/otlp/definition.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { otlpRequest } from "../../fixtures/formats/otlp_samples.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";

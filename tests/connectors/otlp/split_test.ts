@@ -1,8 +1,8 @@
 /** Split records of `otlp`: their keys in a retry, and their way back into requests. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { otlpSink } from "../../../lib/builtin/otlp/definition.ts";
-import { driver } from "../../../lib/builtin/otlp/sink.ts";
+import { otlpSink } from "../../../lib/connectors/otlp/definition.ts";
+import { driver } from "../../../lib/connectors/otlp/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

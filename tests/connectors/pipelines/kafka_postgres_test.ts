@@ -4,9 +4,9 @@ import {
   assertNotEquals,
   assertStringIncludes,
 } from "@std/assert";
-import { kafkaSource } from "../../../lib/builtin/kafka/definition.ts";
-import { driver } from "../../../lib/builtin/kafka/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+import { kafkaSource } from "../../../lib/connectors/kafka/definition.ts";
+import { driver } from "../../../lib/connectors/kafka/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   optionsOf,
   Reading,

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { log } from "../../../lib/base/log.ts";
-import { Catalog } from "../../../lib/builtin/postgres/backfill/catalog.ts";
-import { withDatabase } from "../../../lib/builtin/postgres/database.ts";
-import type { SourceOptions } from "../../../lib/builtin/postgres/definition.ts";
+import { Catalog } from "../../../lib/connectors/postgres/backfill/catalog.ts";
+import { withDatabase } from "../../../lib/connectors/postgres/database.ts";
+import type { SourceOptions } from "../../../lib/connectors/postgres/definition.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 

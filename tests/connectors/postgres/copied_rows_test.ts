@@ -1,8 +1,8 @@
 /** Large batches of the sink, which it writes with COPY if that stores the same as INSERT. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { postgresSinkCopyRowsMin } from "../../../lib/builtin/postgres/limits.ts";
-import { postgresPartBytesMin } from "../../../lib/builtin/postgres/sink/copied_lines.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { postgresSinkCopyRowsMin } from "../../../lib/connectors/postgres/limits.ts";
+import { postgresPartBytesMin } from "../../../lib/connectors/postgres/sink/copied_lines.ts";
 import { oddRows, rowsTo } from "../../contract/acceptance/rows.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

@@ -1,17 +1,20 @@
 /** Reads a source with `existing_rows` without a router, and keeps a mirror of its tables in memory. */
 import { assert, assertEquals } from "@std/assert";
-import { stateOf } from "../../../lib/builtin/postgres/backfill/copy_state.ts";
-import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
-import type { SourceOptions } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import type { ReadGap, SourceEvent } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
+import { stateOf } from "../../../lib/connectors/postgres/backfill/copy_state.ts";
+import { postgresSource } from "../../../lib/connectors/postgres/definition.ts";
+import type { SourceOptions } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import type {
+  ReadGap,
+  SourceEvent,
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
 import {
   changeEntry,
   type Notice,
   type SourceTable,
-} from "../../../lib/data/table_change.ts";
+} from "../../../lib/core/records/table_change.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   optionsOf,

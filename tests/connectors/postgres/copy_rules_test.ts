@@ -1,8 +1,8 @@
 /** Each rule that keeps a copy exact while changes flow. A step fails if its rule is removed. */
 import { assert, assertEquals } from "@std/assert";
-import { ChunkReader } from "../../../lib/builtin/postgres/backfill/chunk_reader.ts";
-import { PostgresCopier } from "../../../lib/builtin/postgres/backfill/copier.ts";
-import { stateOf } from "../../../lib/builtin/postgres/backfill/copy_state.ts";
+import { ChunkReader } from "../../../lib/connectors/postgres/backfill/chunk_reader.ts";
+import { PostgresCopier } from "../../../lib/connectors/postgres/backfill/copier.ts";
+import { stateOf } from "../../../lib/connectors/postgres/backfill/copy_state.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -6,8 +6,8 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { driver } from "../../../lib/builtin/postgres/source.ts";
-import { announcesCopy } from "../../../lib/data/table_change.ts";
+import { driver } from "../../../lib/connectors/postgres/source.ts";
+import { announcesCopy } from "../../../lib/core/records/table_change.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";

@@ -1,8 +1,11 @@
 /** `create: true` in PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { type DataType, decimalType } from "../../../lib/table/data_type.ts";
-import { typeNamed } from "../../../lib/table/postgres_types.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import {
+  type DataType,
+  decimalType,
+} from "../../../lib/connectors/shared/column_types/data_type.ts";
+import { typeNamed } from "../../../lib/connectors/shared/column_types/postgres_types.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";

@@ -4,18 +4,21 @@ import { Buffer } from "node:buffer";
 import {
   type Answer,
   RowConnection,
-} from "../../../lib/builtin/postgres/backfill/row_connection.ts";
-import { connect, disconnect } from "../../../lib/builtin/postgres/database.ts";
+} from "../../../lib/connectors/postgres/backfill/row_connection.ts";
+import {
+  connect,
+  disconnect,
+} from "../../../lib/connectors/postgres/database.ts";
 import {
   postgresSink,
   postgresSource,
-} from "../../../lib/builtin/postgres/definition.ts";
+} from "../../../lib/connectors/postgres/definition.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { postgresSinkCopyRowsMin } from "../../../lib/builtin/postgres/limits.ts";
-import { postgresDialect } from "../../../lib/builtin/postgres/query/session.ts";
-import { copyIn } from "../../../lib/builtin/postgres/wire/copy_in.ts";
-import { JsonNulls } from "../../../lib/sql/json_nulls.ts";
-import { RowBuffer } from "../../../lib/sql/query/row_buffer.ts";
+import { postgresSinkCopyRowsMin } from "../../../lib/connectors/postgres/limits.ts";
+import { postgresDialect } from "../../../lib/connectors/postgres/query/session.ts";
+import { copyIn } from "../../../lib/connectors/postgres/wire/copy_in.ts";
+import { JsonNulls } from "../../../lib/connectors/shared/sql/json_nulls.ts";
+import { RowBuffer } from "../../../lib/connectors/shared/sql/query/row_buffer.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

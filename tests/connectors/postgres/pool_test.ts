@@ -1,8 +1,8 @@
 /** Many `postgres` stages with one login share their connections. */
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/sink/writer.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

@@ -4,7 +4,7 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 
 testOrSkip(
   postgresMissing,

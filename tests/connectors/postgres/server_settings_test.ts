@@ -1,7 +1,7 @@
 /** A database whose settings would lose commits or change values, if a connector kept them. */
 import { assertEquals } from "@std/assert";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/sink/writer.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/sink/writer.ts";
 import {
   openSink,
   optionsOf,

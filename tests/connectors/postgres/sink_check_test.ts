@@ -1,9 +1,9 @@
 /** `apply` refuses a `postgres` sink that can store nothing, and passes it after the step that it advises. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver as mirror } from "../../../lib/builtin/postgres/mirror/sink.ts";
-import { driver } from "../../../lib/builtin/postgres/sink.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver as mirror } from "../../../lib/connectors/postgres/mirror/sink.ts";
+import { driver } from "../../../lib/connectors/postgres/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

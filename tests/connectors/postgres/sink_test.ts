@@ -1,12 +1,12 @@
 /** The driver of the `postgres` sink against a real server. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver as byTable } from "../../../lib/builtin/postgres/sink.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver as byTable } from "../../../lib/connectors/postgres/sink.ts";
 import {
   driver,
   postgresNewRowsMin,
-} from "../../../lib/builtin/postgres/sink/writer.ts";
+} from "../../../lib/connectors/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

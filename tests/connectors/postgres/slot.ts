@@ -1,8 +1,11 @@
 /** Opens the driver of the `postgres` source on a test server, without a router. */
-import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/source.ts";
-import type { Reader, StageContext } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
+import { postgresSource } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/source.ts";
+import type {
+  Reader,
+  StageContext,
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
 import { optionsOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { PostgresServer } from "../servers/postgres.ts";

@@ -1,10 +1,10 @@
 /** The `postgres` source after edits of its options, its publication and its server. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
+import { postgresSource } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   optionsOf,

@@ -7,13 +7,13 @@ import {
 } from "@std/assert";
 import { Buffer } from "node:buffer";
 import postgres from "postgres";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { withRelated } from "../../../lib/base/related.ts";
-import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
+import { postgresSource } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   optionsOf,

@@ -4,9 +4,9 @@ import { Code } from "../../../lib/base/errors.ts";
 import {
   postgresSource,
   slotOf,
-} from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/source.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
+} from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/source.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   optionsOf,

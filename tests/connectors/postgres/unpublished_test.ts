@@ -1,5 +1,5 @@
 /** Goal: a table that a source of changes skips opens a problem, and its advice helps. Method: a real router. */
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";

@@ -6,9 +6,9 @@ import {
   connect,
   disconnect,
   withDatabase,
-} from "../../../lib/builtin/postgres/database.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { PacedSocket } from "../../../lib/connector/connection/paced_socket.ts";
+} from "../../../lib/connectors/postgres/database.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { PacedSocket } from "../../../lib/connectors/shared/connection/paced_socket.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";

@@ -1,8 +1,8 @@
 /** The `postgres` sink stores each value as it is, or says why it does not. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/builtin/postgres/sink/writer.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
+import { driver } from "../../../lib/connectors/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import postgres from "postgres";
 import { Code } from "../../../lib/base/errors.ts";
-import { typeAt } from "../../../lib/table/data_type.ts";
+import { typeAt } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";

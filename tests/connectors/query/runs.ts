@@ -1,9 +1,9 @@
 /** Calls the driver of a query source as runs of `once` with one data directory do. */
-import { connectorNamed } from "../../../lib/builtin/connectors.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
-import { Block } from "../../../lib/data/block.ts";
-import { recordsOf as blockRecords } from "../../../lib/data/block_records.ts";
+import { connectorNamed } from "../../../lib/connectors/connectors.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
+import { Block } from "../../../lib/core/records/blocks/block.ts";
+import { recordsOf as blockRecords } from "../../../lib/core/records/blocks/block_records.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import { optionsOf, textOf } from "../../fixtures/drivers/direct_stage.ts";

@@ -2,7 +2,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { withDatabase } from "../../../lib/builtin/postgres/database.ts";
+import { withDatabase } from "../../../lib/connectors/postgres/database.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";

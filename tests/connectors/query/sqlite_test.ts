@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { driver } from "../../../lib/builtin/sqlite/source.ts";
-import { sqliteSource } from "../../../lib/builtin/sqlite/definition.ts";
-import { typeAt } from "../../../lib/table/data_type.ts";
+import { driver } from "../../../lib/connectors/sqlite/source.ts";
+import { sqliteSource } from "../../../lib/connectors/sqlite/definition.ts";
+import { typeAt } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import { openReader } from "../../fixtures/drivers/open_reader.ts";

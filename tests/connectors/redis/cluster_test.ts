@@ -3,11 +3,11 @@
  * while the slot moves and while its node dies. With `-- long`, the nodes elect a replica by themselves.
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/redis/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/redis/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/redis/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/redis/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import { Trial } from "../../contract/acceptance/trial.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

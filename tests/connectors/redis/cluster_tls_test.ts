@@ -1,8 +1,8 @@
 /** `redis` on a real cluster that needs TLS, a client's certificate and a password. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { driver } from "../../../lib/builtin/redis/sink.ts";
+import { driver } from "../../../lib/connectors/redis/sink.ts";
 import { Trial } from "../../contract/acceptance/trial.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { bytesOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";

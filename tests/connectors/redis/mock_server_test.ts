@@ -1,8 +1,8 @@
 /** `redis` against a mock of its server. */
 import { assert } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { redisSink } from "../../../lib/builtin/redis/definition.ts";
-import { driver } from "../../../lib/builtin/redis/sink.ts";
+import { redisSink } from "../../../lib/connectors/redis/definition.ts";
+import { driver } from "../../../lib/connectors/redis/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   optionsOf,

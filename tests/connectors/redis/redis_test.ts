@@ -1,8 +1,8 @@
 /** The `redis` sink, and what it shares with the source. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/redis/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/redis/source.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/redis/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/redis/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -1,9 +1,9 @@
 /** `redis` behind a real Sentinel. Records go through a sink and a source while a replica takes over. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/redis/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/redis/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/redis/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/redis/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -5,7 +5,7 @@ import {
   assertNotEquals,
   assertRejects,
 } from "@std/assert";
-import { driver as sourceDriver } from "../../../lib/builtin/redis/source.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/redis/source.ts";
 import { Reading, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { fixedRests } from "../../fixtures/drivers/fixed_rests.ts";
 import {

@@ -2,7 +2,7 @@
 import {
   redisSink,
   redisSource,
-} from "../../../lib/builtin/redis/definition.ts";
+} from "../../../lib/connectors/redis/definition.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { redisMissing, RedisServer } from "../servers/redis.ts";

@@ -1,9 +1,12 @@
 /** The interface of a database whose tables `replace` can replace, and SQLite behind it. */
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
 import { advised, type Problem } from "../../../lib/base/problem.ts";
-import { driver as sqliteDriver } from "../../../lib/builtin/sqlite/sink_driver.ts";
-import type { SinkDriver, Writer } from "../../../lib/connector/contract.ts";
-import type { Spec } from "../../../lib/connector/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/connectors/sqlite/sink_driver.ts";
+import type {
+  SinkDriver,
+  Writer,
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import type { Spec } from "../../../lib/connectors/shared/contract/definition.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import {
   bytesOf,

@@ -3,11 +3,11 @@ import { fileURLToPath } from "node:url";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { nextTurn } from "../../../lib/base/pause.ts";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink_driver.ts";
-import { s3Sink } from "../../../lib/builtin/s3/definition.ts";
-import { driver as s3Driver } from "../../../lib/builtin/s3/sink_driver.ts";
-import type { SinkDriver } from "../../../lib/connector/contract.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink_driver.ts";
+import { s3Sink } from "../../../lib/connectors/s3/definition.ts";
+import { driver as s3Driver } from "../../../lib/connectors/s3/sink_driver.ts";
+import type { SinkDriver } from "../../../lib/connectors/shared/contract/contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

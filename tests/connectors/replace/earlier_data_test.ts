@@ -1,8 +1,8 @@
 /** Goal: a run is refused if it would repeat earlier rows, or if the rows before a cursor are missing. Method: `once` on SQLite. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";

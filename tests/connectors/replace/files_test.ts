@@ -2,10 +2,13 @@
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { globSync } from "node:fs";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { driver } from "../../../lib/builtin/file/sink_driver.ts";
-import type { StageContext } from "../../../lib/connector/contract.ts";
-import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { driver } from "../../../lib/connectors/file/sink_driver.ts";
+import type { StageContext } from "../../../lib/connectors/shared/contract/contract.ts";
+import {
+  type DataType,
+  unknownType,
+} from "../../../lib/connectors/shared/column_types/data_type.ts";
 import {
   openSink,
   optionsOf,

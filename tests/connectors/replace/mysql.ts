@@ -1,7 +1,7 @@
 /** MySQL behind the interface of `databases.ts`. */
-import { withConnection } from "../../../lib/builtin/mysql/connection.ts";
-import { mysqlSink } from "../../../lib/builtin/mysql/definition.ts";
-import { driver } from "../../../lib/builtin/mysql/sink.ts";
+import { withConnection } from "../../../lib/connectors/mysql/connection.ts";
+import { mysqlSink } from "../../../lib/connectors/mysql/definition.ts";
+import { driver } from "../../../lib/connectors/mysql/sink.ts";
 import type { MySqlServer } from "../servers/mysql.ts";
 import { type Database, open, rowText } from "./databases.ts";
 

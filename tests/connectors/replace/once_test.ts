@@ -6,8 +6,8 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -1,6 +1,6 @@
 /** PostgreSQL behind the interface of `databases.ts`, and the list of both databases. */
-import { driver as postgresDriver } from "../../../lib/builtin/postgres/sink.ts";
-import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
+import { driver as postgresDriver } from "../../../lib/connectors/postgres/sink.ts";
+import { postgresSink } from "../../../lib/connectors/postgres/definition.ts";
 import {
   postgresMissing,
   type PostgresOptions,

@@ -1,8 +1,8 @@
 /** Prints why the user "nobody" could not replace the parts of a folder. */
 import process from "node:process";
-import { fileSink } from "../../../lib/builtin/file/definition.ts";
-import { oldParts } from "../../../lib/builtin/file/drafts/destination.ts";
-import { DiskDestination } from "../../../lib/builtin/file/drafts/disk_destination.ts";
+import { fileSink } from "../../../lib/connectors/file/definition.ts";
+import { oldParts } from "../../../lib/connectors/file/drafts/destination.ts";
+import { DiskDestination } from "../../../lib/connectors/file/drafts/disk_destination.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 
 const folder = `${Deno.args[0]}/`;

@@ -1,7 +1,7 @@
 /** Goal: a replaced target keeps the types of its columns, and each change is said. Method: six nights of `once`. */
 import { assertEquals } from "@std/assert";
-import { diskInput } from "../../../lib/builtin/file/drafts/disk_destination.ts";
-import { factsOf } from "../../../lib/formats/parquet/file_facts.ts";
+import { diskInput } from "../../../lib/connectors/file/drafts/disk_destination.ts";
+import { factsOf } from "../../../lib/connectors/shared/formats/parquet/file_facts.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";

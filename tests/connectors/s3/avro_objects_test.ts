@@ -1,8 +1,8 @@
 /** Avro files in a bucket of MinIO. */
 import { assertEquals } from "@std/assert";
-import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
-import { driver as s3Writer } from "../../../lib/builtin/s3/sink.ts";
-import { driver as s3Reader } from "../../../lib/builtin/s3/source.ts";
+import { s3Sink, s3Source } from "../../../lib/connectors/s3/definition.ts";
+import { driver as s3Writer } from "../../../lib/connectors/s3/sink.ts";
+import { driver as s3Reader } from "../../../lib/connectors/s3/source.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { openReader } from "../../fixtures/drivers/open_reader.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

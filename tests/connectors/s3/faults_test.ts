@@ -5,11 +5,11 @@ import {
   s3Sink,
   s3Source,
   type S3SourceOptions,
-} from "../../../lib/builtin/s3/definition.ts";
-import { objectFailuresMax } from "../../../lib/builtin/s3/limits.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
-import { driver } from "../../../lib/builtin/s3/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
+} from "../../../lib/connectors/s3/definition.ts";
+import { objectFailuresMax } from "../../../lib/connectors/s3/limits.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/s3/sink.ts";
+import { driver } from "../../../lib/connectors/s3/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

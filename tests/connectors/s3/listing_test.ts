@@ -1,11 +1,11 @@
 /** How the `s3` source deals with the times of objects, against MinIO. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
-import { s3Source } from "../../../lib/builtin/s3/definition.ts";
-import { objectsRememberedMax } from "../../../lib/builtin/s3/object_cursor.ts";
-import { driver } from "../../../lib/builtin/s3/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
+import { Bucket } from "../../../lib/connectors/s3/bucket.ts";
+import { s3Source } from "../../../lib/connectors/s3/definition.ts";
+import { objectsRememberedMax } from "../../../lib/connectors/s3/object_cursor.ts";
+import { driver } from "../../../lib/connectors/s3/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import { AwsCredentials } from "../../../lib/connectors/shared/login/aws_credentials.ts";
 import {
   bytesOf,
   optionsOf,

@@ -5,8 +5,8 @@
 import { createHash } from "node:crypto";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { s3Source } from "../../../lib/builtin/s3/definition.ts";
-import { driver } from "../../../lib/builtin/s3/source.ts";
+import { s3Source } from "../../../lib/connectors/s3/definition.ts";
+import { driver } from "../../../lib/connectors/s3/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -1,10 +1,10 @@
 /** Uploads of the `s3` sink against a mock, and its options of encryption. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { s3Sink } from "../../../lib/builtin/s3/definition.ts";
-import { uploadPartBytesMin } from "../../../lib/builtin/s3/limits.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
-import { Faults } from "../../../lib/records/pipeline/faults.ts";
+import { s3Sink } from "../../../lib/connectors/s3/definition.ts";
+import { uploadPartBytesMin } from "../../../lib/connectors/s3/limits.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/s3/sink.ts";
+import { Faults } from "../../../lib/core/topology/faults.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 

@@ -1,7 +1,7 @@
 /** How the `s3` sink uploads the partitions of a batch, against a mock. */
 import { assertEquals } from "@std/assert";
-import { s3Sink } from "../../../lib/builtin/s3/definition.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
+import { s3Sink } from "../../../lib/connectors/s3/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/s3/sink.ts";
 import {
   bytesOf,
   openSink,

@@ -6,13 +6,13 @@ import {
   assertNotEquals,
 } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
-import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/s3/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
-import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
+import { Bucket } from "../../../lib/connectors/s3/bucket.ts";
+import { s3Sink, s3Source } from "../../../lib/connectors/s3/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/s3/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/s3/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
+import { AwsCredentials } from "../../../lib/connectors/shared/login/aws_credentials.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -1,7 +1,7 @@
 /** A Parquet sink that may not look at the files of its folder. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { s3Sink } from "../../../lib/builtin/s3/definition.ts";
-import { driver as s3Driver } from "../../../lib/builtin/s3/sink.ts";
+import { s3Sink } from "../../../lib/connectors/s3/definition.ts";
+import { driver as s3Driver } from "../../../lib/connectors/s3/sink.ts";
 import {
   openSink,
   optionsOf,

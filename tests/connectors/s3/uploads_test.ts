@@ -1,15 +1,15 @@
 /** What `s3` needs in a company's bucket, against MinIO. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
-import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
-import { uploadPartBytesMin } from "../../../lib/builtin/s3/limits.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/s3/source.ts";
-import { upload } from "../../../lib/builtin/s3/upload.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
-import { element } from "../../../lib/connector/login/aws_xml.ts";
+import { Bucket } from "../../../lib/connectors/s3/bucket.ts";
+import { s3Sink, s3Source } from "../../../lib/connectors/s3/definition.ts";
+import { uploadPartBytesMin } from "../../../lib/connectors/s3/limits.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/s3/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/s3/source.ts";
+import { upload } from "../../../lib/connectors/s3/upload.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import { AwsCredentials } from "../../../lib/connectors/shared/login/aws_credentials.ts";
+import { element } from "../../../lib/connectors/shared/login/aws_xml.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

@@ -2,18 +2,18 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { Code } from "../../../lib/base/errors.ts";
-import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
+import { Bucket } from "../../../lib/connectors/s3/bucket.ts";
 import {
   bucketUrl,
   s3Sink,
   s3Source,
-} from "../../../lib/builtin/s3/definition.ts";
-import { objectStore } from "../../../lib/builtin/s3/object_store.ts";
-import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
-import { driver as sourceDriver } from "../../../lib/builtin/s3/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
-import { roleUrl } from "../../../lib/connector/login/aws_options.ts";
+} from "../../../lib/connectors/s3/definition.ts";
+import { objectStore } from "../../../lib/connectors/s3/object_store.ts";
+import { driver as sinkDriver } from "../../../lib/connectors/s3/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connectors/s3/source.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import { AwsCredentials } from "../../../lib/connectors/shared/login/aws_credentials.ts";
+import { roleUrl } from "../../../lib/connectors/shared/login/aws_options.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

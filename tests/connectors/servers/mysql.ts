@@ -3,7 +3,7 @@
  * CONVEYOR_TEST_MYSQL, MySQL comes from that folder of the servers.
  */
 import { existsSync } from "node:fs";
-import { withConnection } from "../../../lib/builtin/mysql/connection.ts";
+import { withConnection } from "../../../lib/connectors/mysql/connection.ts";
 import { Link } from "../../fixtures/net/link.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";

@@ -4,8 +4,8 @@ import type { StreamState } from "@nats-io/jetstream";
 import {
   type Nats,
   natsConnection,
-} from "../../../lib/builtin/nats/connection.ts";
-import type { ConnectionOptions } from "../../../lib/builtin/nats/definition.ts";
+} from "../../../lib/connectors/nats/connection.ts";
+import type { ConnectionOptions } from "../../../lib/connectors/nats/definition.ts";
 import { freePort, freePorts } from "../../fixtures/process/free_ports.ts";
 import { findProgram, ServerProgram, serversFolder } from "./server_program.ts";
 

@@ -1,8 +1,8 @@
 /** A Redis server for one test. `.ci/servers/redis` installs it. */
 import { cpSync } from "node:fs";
 import type { Redis } from "ioredis";
-import { nodeConnection } from "../../../lib/builtin/redis/connection.ts";
-import type { RedisOptions } from "../../../lib/builtin/redis/definition.ts";
+import { nodeConnection } from "../../../lib/connectors/redis/connection.ts";
+import type { RedisOptions } from "../../../lib/connectors/redis/definition.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { findProgram, ServerProgram } from "./server_program.ts";
 

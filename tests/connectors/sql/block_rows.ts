@@ -1,13 +1,16 @@
 /** Blocks for the table sinks of PostgreSQL and SQLite. Each must do with them what it does with their records. */
 import { assert, assertEquals } from "@std/assert";
-import { BatchView } from "../../../lib/data/batch_view.ts";
-import { type Block, BlockBuilder } from "../../../lib/data/block.ts";
-import { BlockBatch } from "../../../lib/data/block_batch.ts";
-import type { CellForm } from "../../../lib/data/cell_json.ts";
-import { blockStepBytesMin } from "../../../lib/sql/block_writes.ts";
-import type { TypedColumn } from "../../../lib/table/block_types.ts";
-import type { DataType } from "../../../lib/table/data_type.ts";
-import { typeNamed } from "../../../lib/table/postgres_types.ts";
+import { BatchView } from "../../../lib/core/records/batch_view.ts";
+import {
+  type Block,
+  BlockBuilder,
+} from "../../../lib/core/records/blocks/block.ts";
+import { BlockBatch } from "../../../lib/core/records/blocks/block_batch.ts";
+import type { CellForm } from "../../../lib/core/records/cell_json.ts";
+import { blockStepBytesMin } from "../../../lib/connectors/shared/sql/block_writes.ts";
+import type { TypedColumn } from "../../../lib/connectors/shared/column_types/block_types.ts";
+import type { DataType } from "../../../lib/connectors/shared/column_types/data_type.ts";
+import { typeNamed } from "../../../lib/connectors/shared/column_types/postgres_types.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import type { Trial } from "./created_tables.ts";

@@ -1,9 +1,9 @@
 /** The steps that test `create: true` in both SQLite and PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import type { SinkDriver } from "../../../lib/connector/contract.ts";
-import type { Spec } from "../../../lib/connector/definition.ts";
-import { createdColumnsMax } from "../../../lib/sql/limits.ts";
+import type { SinkDriver } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { Spec } from "../../../lib/connectors/shared/contract/definition.ts";
+import { createdColumnsMax } from "../../../lib/connectors/shared/sql/limits.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

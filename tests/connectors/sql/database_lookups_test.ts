@@ -1,11 +1,11 @@
 /** What is special to the lookups of `postgres` and `sqlite`. The acceptance suite has their situations. */
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { postgresLookup } from "../../../lib/builtin/postgres/definition.ts";
-import { driver as postgresDriver } from "../../../lib/builtin/postgres/lookup.ts";
-import { sqliteLookup } from "../../../lib/builtin/sqlite/definition.ts";
-import { driver as sqliteDriver } from "../../../lib/builtin/sqlite/lookup.ts";
+import { postgresLookup } from "../../../lib/connectors/postgres/definition.ts";
+import { driver as postgresDriver } from "../../../lib/connectors/postgres/lookup.ts";
+import { sqliteLookup } from "../../../lib/connectors/sqlite/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/connectors/sqlite/lookup.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

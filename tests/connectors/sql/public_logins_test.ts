@@ -4,14 +4,14 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { Connection } from "../../../lib/builtin/mysql/connection.ts";
-import { serverFault as mysqlFault } from "../../../lib/builtin/mysql/faults.ts";
+import { Connection } from "../../../lib/connectors/mysql/connection.ts";
+import { serverFault as mysqlFault } from "../../../lib/connectors/mysql/faults.ts";
 import {
   connect,
   serverFault,
-} from "../../../lib/builtin/postgres/database.ts";
-import { disconnect } from "../../../lib/builtin/postgres/login/client.ts";
-import { PacedSocket } from "../../../lib/connector/connection/paced_socket.ts";
+} from "../../../lib/connectors/postgres/database.ts";
+import { disconnect } from "../../../lib/connectors/postgres/login/client.ts";
+import { PacedSocket } from "../../../lib/connectors/shared/connection/paced_socket.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";

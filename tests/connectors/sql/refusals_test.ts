@@ -5,17 +5,17 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { runTidily } from "../../fixtures/routers/run_tidily.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { codeOfError } from "../../../lib/builtin/clickhouse/server.ts";
-import { mysqlSink } from "../../../lib/builtin/mysql/definition.ts";
-import { driver as mysqlDriver } from "../../../lib/builtin/mysql/sink.ts";
+import { codeOfError } from "../../../lib/connectors/clickhouse/server.ts";
+import { mysqlSink } from "../../../lib/connectors/mysql/definition.ts";
+import { driver as mysqlDriver } from "../../../lib/connectors/mysql/sink.ts";
 import {
   postgresLookup,
   postgresSink,
-} from "../../../lib/builtin/postgres/definition.ts";
-import { driver as lookupDriver } from "../../../lib/builtin/postgres/lookup.ts";
-import { driver as postgresDriver } from "../../../lib/builtin/postgres/sink.ts";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import { driver as sqliteDriver } from "../../../lib/builtin/sqlite/sink_driver.ts";
+} from "../../../lib/connectors/postgres/definition.ts";
+import { driver as lookupDriver } from "../../../lib/connectors/postgres/lookup.ts";
+import { driver as postgresDriver } from "../../../lib/connectors/postgres/sink.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/connectors/sqlite/sink_driver.ts";
 import {
   type DirectSink,
   openSink,

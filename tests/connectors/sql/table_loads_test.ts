@@ -1,7 +1,7 @@
 /** Goal: a load changes or repeats no value in silence, and its advice works. Method: `once` and `copy` on real databases. */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
-import { blockStepBytesMin } from "../../../lib/sql/block_writes.ts";
+import { blockStepBytesMin } from "../../../lib/connectors/shared/sql/block_writes.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";

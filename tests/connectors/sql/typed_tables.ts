@@ -1,6 +1,6 @@
 /** The steps that test the types of `create: true` in both SQLite and PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
-import type { DataType } from "../../../lib/table/data_type.ts";
+import type { DataType } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import { bytesOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import type { Trial } from "./created_tables.ts";

@@ -1,7 +1,7 @@
 /** `create: true` in SQLite. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import { decimalType } from "../../../lib/table/data_type.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
+import { decimalType } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { sharedSteps, trialOf } from "../sql/created_tables.ts";
 import { announcing, cells, typedSteps } from "../sql/typed_tables.ts";
 import { SqliteFile } from "./file.ts";

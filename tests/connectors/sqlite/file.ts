@@ -1,6 +1,6 @@
 /** A SQLite file in a folder of its own, as another program would use it. */
 import { DatabaseSync } from "node:sqlite";
-import { returnArrays } from "../../../lib/builtin/sqlite/database.ts";
+import { returnArrays } from "../../../lib/connectors/sqlite/database.ts";
 
 export class SqliteFile implements Disposable {
   readonly folder: string = Deno.makeTempDirSync();

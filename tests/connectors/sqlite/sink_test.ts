@@ -1,8 +1,8 @@
 /** The driver of the `sqlite` sink, on real files. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import { driver } from "../../../lib/builtin/sqlite/sink.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
+import { driver } from "../../../lib/connectors/sqlite/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

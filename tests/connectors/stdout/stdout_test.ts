@@ -30,8 +30,8 @@ Deno.test("stdout stages do not mix lines that are longer than the pipe", async 
 });
 
 const writer = `
-  import { driver } from "./lib/builtin/stdout/sink.ts";
-  import { stdoutSink } from "./lib/builtin/stdout/definition.ts";
+  import { driver } from "./lib/connectors/stdout/sink.ts";
+  import { stdoutSink } from "./lib/connectors/stdout/definition.ts";
   import { openSink, optionsOf, stageOf } from "./tests/fixtures/drivers/direct_stage.ts";
   const stage = { ...stageOf(), log: console };
   const sink = await openSink(driver, optionsOf(stdoutSink, {}), stage);

@@ -1,6 +1,9 @@
 /** Goal: a later run respects the tables, keys and locks of others. Method: `copy()` after a migration of the source. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { connect, disconnect } from "../../../lib/builtin/postgres/database.ts";
+import {
+  connect,
+  disconnect,
+} from "../../../lib/connectors/postgres/database.ts";
 import { copy, type CopyOptions } from "../../../mod.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

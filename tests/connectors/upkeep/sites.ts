@@ -1,12 +1,12 @@
 /** Empty databases of each kind, and what a user can see of their tables. */
 import { DatabaseSync } from "node:sqlite";
-import { Connection } from "../../../lib/builtin/mysql/connection.ts";
+import { Connection } from "../../../lib/connectors/mysql/connection.ts";
 import {
   connect,
   disconnect,
   withDatabase,
-} from "../../../lib/builtin/postgres/database.ts";
-import { withoutInventory } from "../../../lib/sql/upkeep/inventory.ts";
+} from "../../../lib/connectors/postgres/database.ts";
+import { withoutInventory } from "../../../lib/connectors/shared/sql/upkeep/inventory.ts";
 import type { MySqlServer } from "../servers/mysql.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 

@@ -2,8 +2,8 @@
  * Defines the acceptance test of a connector: each situation of each role, with one server and one
  * router. Arguments choose situations by name: `deno task test FILE -- "sink outage"`.
  */
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
-import type { Role } from "../../../lib/connector/contract.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
+import type { Role } from "../../../lib/connectors/shared/contract/contract.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";

@@ -3,8 +3,8 @@
  * and races that a source rarely shows. A new entry runs for all targets.
  */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { connectorNamed } from "../../../lib/builtin/connectors.ts";
-import type { SinkDriver } from "../../../lib/connector/contract.ts";
+import { connectorNamed } from "../../../lib/connectors/connectors.ts";
+import type { SinkDriver } from "../../../lib/connectors/shared/contract/contract.ts";
 import { Changes, unchanged } from "../../connectors/mirror/changes.ts";
 import {
   type DirectSink,

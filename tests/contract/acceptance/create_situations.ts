@@ -1,6 +1,6 @@
 /** The situations for a sink that creates its table. The database's own queries judge the columns. */
 import { assertEquals } from "@std/assert";
-import { cellMark } from "../../../lib/data/cell_marks.ts";
+import { cellMark } from "../../../lib/core/records/cell_marks.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import type { CreatedTarget } from "./subject.ts";
 import type { Trial } from "./trial.ts";

@@ -1,11 +1,11 @@
 /** The runs of `conveyor once` on one source. They share a router in this process, which saves its start. */
 import { assertEquals } from "@std/assert";
-import { AdminClient } from "../../../lib/apply/admin_client.ts";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
-import { endlessFaults } from "../../../lib/plan/once_checks.ts";
-import { BorrowedPlaces } from "../../../lib/once/borrowed_places.ts";
-import { LocalRouter } from "../../../lib/once/local_router.ts";
-import { OnceRun } from "../../../lib/once/once_run.ts";
+import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
+import { endlessFaults } from "../../../lib/pipelines/plan/checks/once_checks.ts";
+import { BorrowedPlaces } from "../../../lib/router/once/borrowed_places.ts";
+import { LocalRouter } from "../../../lib/router/once/local_router.ts";
+import { OnceRun } from "../../../lib/router/once/once_run.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { assertRows, rowsTo } from "./rows.ts";

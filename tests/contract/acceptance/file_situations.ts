@@ -1,6 +1,6 @@
 /** The situations that every source of files or objects must pass. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { lineBytesMax } from "../../../lib/formats/limits.ts";
+import { lineBytesMax } from "../../../lib/connectors/shared/formats/limits.ts";
 import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
 import type { Folder } from "./subject.ts";
 import type { Trial } from "./trial.ts";

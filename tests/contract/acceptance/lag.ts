@@ -1,7 +1,7 @@
 /** The lag of a source equals the figure of its server: when it is caught up, and while it is held back. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
-import { creditWindowRecords } from "../../../lib/records/limits.ts";
+import { creditWindowRecords } from "../../../lib/core/limits.ts";
 import type { SourceLag } from "../../../proto/messages/router.ts";
 import { assertRows, rowsTo } from "./rows.ts";
 import { needed, type Origin } from "./subject.ts";

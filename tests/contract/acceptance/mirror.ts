@@ -1,7 +1,7 @@
 /** The pipeline `in -> out` of a mirror situation, with its source and its target. */
 import { assert, assertEquals } from "@std/assert";
 import { Code, messageOf } from "../../../lib/base/errors.ts";
-import type { TableName } from "../../../lib/connector/contract.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import type { Copies, SourceSchema, Texts } from "./mirror_subject.ts";
 import { assertRows } from "./rows.ts";

@@ -1,5 +1,5 @@
 /** The two ends of a mirror, as connectors give them to the acceptance suite. */
-import type { TableName } from "../../../lib/connector/contract.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import type { Place } from "./subject.ts";
 
 /** The text of each column of a row. The suite has only integers, decimals and texts. */

@@ -3,7 +3,7 @@
  * its records again, and give no other sink a record twice. If it cannot go back, a gap must say so.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { connectorNamed } from "../../../lib/builtin/connectors.ts";
+import { connectorNamed } from "../../../lib/connectors/connectors.ts";
 import {
   bytesOf,
   optionsOf,

@@ -1,7 +1,7 @@
 /** The situations of a mirror whose router is restored from a snapshot, so that the target is ahead of it. */
 import { assertEquals } from "@std/assert";
-import { floorWarning } from "../../../lib/mirror/backfill/floor.ts";
-import { progressOf } from "../../../lib/mirror/backfill/progress.ts";
+import { floorWarning } from "../../../lib/connectors/shared/mirror/backfill/floor.ts";
+import { progressOf } from "../../../lib/connectors/shared/mirror/backfill/progress.ts";
 import type { Mirror } from "./mirror.ts";
 
 export const restoreSituations = {

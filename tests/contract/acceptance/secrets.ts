@@ -4,7 +4,7 @@
  */
 import { globSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
-import { ifFound } from "../../../lib/builtin/file/disk.ts";
+import { ifFound } from "../../../lib/connectors/file/disk.ts";
 import { QuotingServer, shows } from "../../fixtures/mocks/quoting_server.ts";
 import type { Place } from "./subject.ts";
 import type { Trial } from "./trial.ts";

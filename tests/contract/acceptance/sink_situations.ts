@@ -1,7 +1,7 @@
 /** The situations that every sink must pass. A new entry runs for all sinks. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
-import { connectorNamed } from "../../../lib/builtin/connectors.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
+import { connectorNamed } from "../../../lib/connectors/connectors.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";

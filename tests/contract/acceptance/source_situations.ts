@@ -1,9 +1,9 @@
 /** The situations that every source must pass. A new entry runs for all sources. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { connectorNamed } from "../../../lib/builtin/connectors.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
-import { creditWindowRecords } from "../../../lib/records/limits.ts";
+import { connectorNamed } from "../../../lib/connectors/connectors.ts";
+import type { Reader } from "../../../lib/connectors/shared/contract/contract.ts";
+import type { CursorRecord } from "../../../lib/sdk/cursors/cursor_record.ts";
+import { creditWindowRecords } from "../../../lib/core/limits.ts";
 import {
   optionsOf,
   Reading,

@@ -4,16 +4,16 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { stringify } from "yaml";
-import type { AdminClient } from "../../../lib/apply/admin_client.ts";
+import type { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
 import { DeadLetterClient } from "../../../clients/dead_letter_client.ts";
 import { SourceClient } from "../../../clients/source_client.ts";
 import { pause } from "../../../lib/base/pause.ts";
-import { buffers } from "../../../lib/builtin/connectors.ts";
-import { serveSink } from "../../../lib/connector/connector.ts";
-import type { Role } from "../../../lib/connector/contract.ts";
-import { cursorIn } from "../../../lib/connector/cursor/cursor_store.ts";
+import { buffers } from "../../../lib/connectors/connectors.ts";
+import { serveSink } from "../../../lib/sdk/mod.ts";
+import type { Role } from "../../../lib/connectors/shared/contract/contract.ts";
+import { cursorIn } from "../../../lib/sdk/cursors/cursor_store.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";

@@ -1,6 +1,6 @@
 /** The buffer on the router's disk. In an outage, the folder of the buffers is not there. */
-import { diskWriter } from "../../../lib/builtin/disk/definition.ts";
-import { driver } from "../../../lib/builtin/disk/sink.ts";
+import { diskWriter } from "../../../lib/connectors/disk/definition.ts";
+import { driver } from "../../../lib/connectors/disk/sink.ts";
 import { bufferFiles, headIn } from "../../connectors/disk/files.ts";
 import {
   bytesOf,

@@ -1,6 +1,6 @@
 /** The durable buffer against a NATS server. Each side is tested with the other side in its pipeline. */
-import { bufferWriter } from "../../../lib/builtin/jetstream/definition.ts";
-import { driver } from "../../../lib/builtin/jetstream/sink.ts";
+import { bufferWriter } from "../../../lib/connectors/jetstream/definition.ts";
+import { driver } from "../../../lib/connectors/jetstream/sink.ts";
 import {
   natsLogin,
   natsMissing,

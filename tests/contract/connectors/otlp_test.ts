@@ -1,6 +1,6 @@
 /** `otlp` against a Python server with OpenTelemetry's own messages. A row is the name of a span. */
-import { exportMethod } from "../../../lib/builtin/otlp/protocol.ts";
-import { Channel } from "../../../lib/net/channel.ts";
+import { exportMethod } from "../../../lib/connectors/otlp/protocol.ts";
+import { Channel } from "../../../lib/core/net/channel.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import {

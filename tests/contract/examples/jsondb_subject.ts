@@ -1,5 +1,5 @@
 /** `jsondb` on the local disk. In an outage, its folder is away. */
-import type { TableName } from "../../../lib/connector/contract.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import { accept } from "../acceptance/accept.ts";
 import type { TableFile } from "../../examples/jsondb/table_file.ts";
 import { mirrorSources } from "../mirrors/sources.ts";

@@ -1,5 +1,5 @@
 /** ClickHouse as the target of a mirror. */
-import type { TableName } from "../../../lib/connector/contract.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import type { Copies } from "../acceptance/mirror_subject.ts";
 import { linesOf } from "../acceptance/rows.ts";
 

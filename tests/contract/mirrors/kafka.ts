@@ -1,6 +1,6 @@
 /** Kafka as the target of a mirror. Its rows are what compaction would leave. */
 import { Producer, stringSerializers } from "@platformatic/kafka";
-import type { TableName } from "../../../lib/connector/contract.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   compacted,
   type Message,

@@ -1,5 +1,5 @@
 /** OpenSearch as the target of a mirror. */
-import type { TableName } from "../../../lib/connector/contract.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import type { OpenSearch } from "../../connectors/servers/opensearch.ts";
 import type { Copies, Texts } from "../acceptance/mirror_subject.ts";
 

@@ -1,6 +1,6 @@
 /** PostgreSQL as the source and as the target of a mirror. */
 import postgres from "postgres";
-import type { TableName } from "../../../lib/connector/contract.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   postgresMissing,
   PostgresServer,

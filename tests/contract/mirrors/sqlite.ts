@@ -1,7 +1,7 @@
 /** A SQLite file as the target of a mirror. */
 import { backup, DatabaseSync } from "node:sqlite";
-import type { TableName } from "../../../lib/connector/contract.ts";
-import { identifier } from "../../../lib/sql/clauses.ts";
+import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
+import { identifier } from "../../../lib/connectors/shared/sql/clauses.ts";
 import type { SqliteFile } from "../../connectors/sqlite/file.ts";
 import type { Copies } from "../acceptance/mirror_subject.ts";
 import type { Outage } from "../acceptance/subject.ts";

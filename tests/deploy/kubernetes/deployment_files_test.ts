@@ -3,15 +3,15 @@ import { assert, assertEquals } from "@std/assert";
 import { parse, parseAllDocuments } from "yaml";
 import { memoryLimitVariable } from "../../../lib/base/memory_limit.ts";
 import { exitCodes } from "../../../lib/base/exit_codes.ts";
-import { Configuration } from "../../../lib/cli/configuration.ts";
-import { readEnvironment } from "../../../lib/cli/resolve_config.ts";
+import { Configuration } from "../../../lib/cli/settings/configuration.ts";
+import { readEnvironment } from "../../../lib/cli/settings/resolve_config.ts";
 import {
   serverSettings,
   toRouterOptions,
-} from "../../../lib/cli/server_settings.ts";
-import { sidecarSettings } from "../../../lib/cli/sidecar_settings.ts";
-import { variableOf } from "../../../lib/cli/setting.ts";
-import { drainTimeoutMs } from "../../../lib/net/limits.ts";
+} from "../../../lib/cli/settings/server_settings.ts";
+import { sidecarSettings } from "../../../lib/cli/settings/sidecar_settings.ts";
+import { variableOf } from "../../../lib/cli/settings/setting.ts";
+import { drainTimeoutMs } from "../../../lib/core/net/limits.ts";
 import { pinnedDenoRelease } from "../../../lib/base/deno_releases.ts";
 import { all, file, files } from "../deployment_files.ts";
 

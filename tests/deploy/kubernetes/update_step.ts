@@ -1,7 +1,7 @@
 /** The manifest of the last release gets today's image, and today's manifest changes to the chart. */
 import { assertEquals } from "@std/assert";
 import { parseAllDocuments } from "yaml";
-import { createFolders } from "../../../lib/command/access/folders.ts";
+import { createFolders } from "../../../lib/cli/commands/access/folders.ts";
 import { lastRelease } from "../../fixtures/releases/released_source.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { apply, type Cluster } from "./cluster.ts";

@@ -3,7 +3,7 @@
  * raises no alert. Then ten pipelines break, one router dies, and at last a second one. Each raises one alert.
  */
 import { assertEquals } from "@std/assert";
-import { problemKinds } from "../../../lib/monitor/problems/kinds.ts";
+import { problemKinds } from "../../../lib/core/monitoring/problems/kinds.ts";
 import { postgresMissing } from "../../connectors/servers/postgres.ts";
 import { prometheusMissing } from "../../connectors/servers/prometheus.ts";
 import { redisMissing } from "../../connectors/servers/redis.ts";

@@ -3,20 +3,20 @@ import {
   type Connector,
   driverAt,
   type Spec,
-} from "../../../lib/connector/definition.ts";
-import { nameOption } from "../../../lib/connector/names/name_option.ts";
+} from "../../../lib/connectors/shared/contract/definition.ts";
+import { nameOption } from "../../../lib/connectors/shared/placeholders/name_option.ts";
 import {
   group,
   optional,
   required,
   text,
   type ValueOf,
-} from "../../../lib/connector/option.ts";
+} from "../../../lib/connectors/shared/contract/option.ts";
 import {
   mirrorBatch,
   mirrorConflict,
   mirrorFields,
-} from "../../../lib/mirror/options.ts";
+} from "../../../lib/connectors/shared/mirror/options.ts";
 
 // To ship a connector, state its command level: `since(LEVEL, group(…))`.
 const options = group(

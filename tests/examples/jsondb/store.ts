@@ -2,20 +2,23 @@
  * Stores rows with their versions. The engine of mirrors does the rest: it follows the notices of the
  * source, skips repeats, checks owners, and stops at a table that lacks rows.
  */
-import type { SinkDriver, TableName } from "../../../lib/connector/contract.ts";
+import type {
+  SinkDriver,
+  TableName,
+} from "../../../lib/connectors/shared/contract/contract.ts";
 import type {
   SourceColumn,
   SourceTable,
-} from "../../../lib/data/table_change.ts";
-import { targetName } from "../../../lib/mirror/options.ts";
+} from "../../../lib/core/records/table_change.ts";
+import { targetName } from "../../../lib/connectors/shared/mirror/options.ts";
 import type {
   Claim,
   Key,
   MirrorStore,
   StoredRow,
   StoreTable,
-} from "../../../lib/mirror/versions/store.ts";
-import { storeDriver } from "../../../lib/mirror/versions/store_driver.ts";
+} from "../../../lib/connectors/shared/mirror/versions/store.ts";
+import { storeDriver } from "../../../lib/connectors/shared/mirror/versions/store_driver.ts";
 import type { JsonDbOptions } from "./definition.ts";
 import {
   readTable,

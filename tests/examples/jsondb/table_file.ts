@@ -1,7 +1,7 @@
 /** The file of one table. Each write replaces all of it, so the connector is for small tables and one router. */
 import { dirname } from "node:path";
 import { Code, ConveyorError, quote } from "../../../lib/base/errors.ts";
-import type { Claim } from "../../../lib/mirror/versions/store.ts";
+import type { Claim } from "../../../lib/connectors/shared/mirror/versions/store.ts";
 
 export interface TableFile {
   /** Missing if another program has written the file. */

@@ -1,15 +1,15 @@
 /** The two requests of a logbook's server. Each throws an error whose code says who is at fault. */
-import type { WriteCall } from "../../../lib/connector/contract.ts";
+import type { WriteCall } from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   answerError,
   blamelessCode,
   textOf,
-} from "../../../lib/connector/http/http_answer.ts";
+} from "../../../lib/connectors/shared/http/http_answer.ts";
 import {
   HttpClient,
   type HttpRequest,
   urlBelow,
-} from "../../../lib/connector/http/http_client.ts";
+} from "../../../lib/connectors/shared/http/http_client.ts";
 import type { LogbookOptions } from "./definition.ts";
 
 export interface Page {

@@ -1,19 +1,22 @@
 /** Defines `logbook`. Its server keeps named lists of texts, and numbers their entries from 1. */
-import { wordsBy } from "../../../lib/connector/cursor/words.ts";
+import { wordsBy } from "../../../lib/sdk/cursors/words.ts";
 import {
   type Connector,
   driverAt,
   type Spec,
-} from "../../../lib/connector/definition.ts";
-import { httpUrl } from "../../../lib/connector/http/http_options.ts";
+} from "../../../lib/connectors/shared/contract/definition.ts";
+import { httpUrl } from "../../../lib/connectors/shared/http/http_options.ts";
 import {
   group,
   hostOf,
   required,
   text,
   type ValueOf,
-} from "../../../lib/connector/option.ts";
-import { loopBy, serverOf } from "../../../lib/connector/data_location.ts";
+} from "../../../lib/connectors/shared/contract/option.ts";
+import {
+  loopBy,
+  serverOf,
+} from "../../../lib/connectors/shared/contract/data_location.ts";
 
 // To ship a connector, state its command level: `since(LEVEL, group(…))`.
 const options = group({

@@ -1,10 +1,13 @@
 /** Appends each payload to a logbook as one entry. A record that comes again is stored again. */
-import type { Failure, SinkDriver } from "../../../lib/connector/contract.ts";
+import type {
+  Failure,
+  SinkDriver,
+} from "../../../lib/connectors/shared/contract/contract.ts";
 import {
   encodingFault,
   failureAt,
-} from "../../../lib/connector/sink/write_encoded.ts";
-import { requireValue } from "../../../lib/data/tombstone.ts";
+} from "../../../lib/connectors/shared/sink/write_encoded.ts";
+import { requireValue } from "../../../lib/core/records/tombstone.ts";
 import { check, LogbookClient } from "./client.ts";
 import type { LogbookOptions } from "./definition.ts";
 

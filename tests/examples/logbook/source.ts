@@ -5,9 +5,9 @@ import type {
   ReadStart,
   SourceDriver,
   StageName,
-} from "../../../lib/connector/contract.ts";
-import { sourceKey } from "../../../lib/connector/source/source_key.ts";
-import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
+} from "../../../lib/connectors/shared/contract/contract.ts";
+import { sourceKey } from "../../../lib/connectors/shared/source/source_key.ts";
+import { BatchBuilder } from "../../../lib/core/records/batch_builder.ts";
 import { check, LogbookClient } from "./client.ts";
 import { cursorForm, type LogbookOptions } from "./definition.ts";
 import { logbookIdleMs, logbookPageEntries } from "./limits.ts";

@@ -4,7 +4,7 @@
  */
 import { assertObjectMatch } from "@std/assert";
 import type { Code } from "../../../lib/base/errors.ts";
-import { Channel } from "../../../lib/net/channel.ts";
+import { Channel } from "../../../lib/core/net/channel.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Method } from "../../../proto/service.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";

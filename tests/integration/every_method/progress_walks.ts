@@ -1,6 +1,6 @@
 /** CheckpointService. */
 import { Code } from "../../../lib/base/errors.ts";
-import { checkpointBytesMax } from "../../../lib/metadata/limits.ts";
+import { checkpointBytesMax } from "../../../lib/core/cluster/limits.ts";
 import { adminService, checkpointService } from "../../../proto/services.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";

@@ -1,7 +1,7 @@
 /** SourceRouter, SourceService and SidecarDataPlane: records, pushed and pulled. */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { dataPlaneService } from "../../../lib/router/handlers/data_plane_handler.ts";
+import { dataPlaneService } from "../../../lib/router/handlers/source/data_plane_handler.ts";
 import {
   AckStatus as PushStatus,
   type PushRecordsResponse,

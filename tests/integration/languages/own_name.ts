@@ -1,6 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
-import { holderIn, serviceMetadata } from "../../../lib/net/service_header.ts";
+import { ChannelPool } from "../../../lib/core/net/channel_pool.ts";
+import {
+  holderIn,
+  serviceMetadata,
+} from "../../../lib/core/net/service_header.ts";
 import { rawMethod } from "../../../proto/service.ts";
 import {
   sinkService,

@@ -1,7 +1,7 @@
 /** Goal: services in Python need only the generated stubs. Method: the manual's services and commands. */
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertStringIncludes, fail } from "@std/assert";
-import { serveSink } from "../../../lib/connector/connector.ts";
+import { serveSink } from "../../../lib/sdk/mod.ts";
 import { python } from "../../connectors/servers/grpc_python.ts";
 import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
 import { Nginx, nginxMissing } from "../../fixtures/net/nginx.ts";

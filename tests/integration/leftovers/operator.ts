@@ -14,8 +14,8 @@ import {
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError, hasCode } from "../../../lib/base/errors.ts";
-import { Channel } from "../../../lib/net/channel.ts";
-import { onlyItem } from "../../../lib/net/only_item.ts";
+import { Channel } from "../../../lib/core/net/channel.ts";
+import { onlyItem } from "../../../lib/core/net/only_item.ts";
 import { sourceService } from "../../../proto/services.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
 import { ownerHeaders } from "../../fixtures/routers/dashboard_login.ts";

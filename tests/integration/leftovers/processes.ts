@@ -120,7 +120,7 @@ export async function startAll(
     `pod-pull=source@http://${site.podSource}`,
     `pod-store=sink@http://${site.podSink}`,
   ];
-  const sidecar = server("sidecar", "lib/sidecar/main.ts", [
+  const sidecar = server("sidecar", "lib/cli/sidecar_main.ts", [
     ...["--sidecar-id", "pod", "--cluster-endpoint", site.routers.join()],
     ...["--listen-host", "127.0.0.1", "--pod-ip", "127.0.0.1"],
     ...["--grpc-port", `${sidecarPort}`, "--local-services", local.join()],

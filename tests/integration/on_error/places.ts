@@ -154,7 +154,7 @@ export async function startPlaces(
     ...["--sidecar-id", "pod", "--cluster-endpoint", cluster.urls.join()],
     ...["--listen-host", "127.0.0.1", "--grpc-port", `${port}`],
     ...["--local-services", local.join()],
-  ], { script: "lib/sidecar/main.ts" });
+  ], { script: "lib/cli/sidecar_main.ts" });
   const sidecarUrl = await stack.use(sidecar).url();
   const service = (name: Service) => ({ url: urls[name] });
   const toRouter = (id: string) => SourceClient.connect(cluster.urls[0]!, id);

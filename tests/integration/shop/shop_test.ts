@@ -4,9 +4,9 @@
  * credit. With `idle`, it outlasts the ten minutes after which a server closes an idle connection.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { connectionIdleMs } from "../../../lib/net/rpc/server_options.ts";
+import { connectionIdleMs } from "../../../lib/core/net/rpc/server_options.ts";
 import { filesAt, readSource } from "../../../lib/pack/package_files.ts";
-import { creditTtlMs } from "../../../lib/records/limits.ts";
+import { creditTtlMs } from "../../../lib/core/limits.ts";
 import {
   postgresMissing,
   PostgresServer,

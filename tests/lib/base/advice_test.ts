@@ -1,17 +1,17 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { redis } from "../../../lib/builtin/redis/definition.ts";
+import { redis } from "../../../lib/connectors/redis/definition.ts";
 import {
   advice,
   splitAdvice,
   withAdviceByPhrase,
 } from "../../../lib/base/advice.ts";
-import { explained } from "../../../lib/monitor/problems/usual_causes.ts";
+import { explained } from "../../../lib/core/monitoring/problems/usual_causes.ts";
 import {
   Code,
   ConveyorError,
   UnansweredError,
 } from "../../../lib/base/errors.ts";
-import { failureOf } from "../../../lib/records/flow/failure.ts";
+import { failureOf } from "../../../lib/core/flow/failure.ts";
 
 const phrases = [
   ["connect ECONNREFUSED 127.0.0.1:1", advice.refused],

@@ -13,8 +13,8 @@ async function discardsAtLoad(module: string): Promise<boolean> {
 Deno.test("a router and a Worker move their first buffer as they load, so they keep their compiled code under load", async () => {
   const modules = [
     "base/first_move.ts",
-    "net/runtime/release_bytes.ts",
-    "hosting/worker/link.ts",
+    "core/net/runtime/release_bytes.ts",
+    "router/hosting/worker/link.ts",
   ];
   const found = await Promise.all(modules.map(discardsAtLoad));
   assertEquals(found, [false, true, true]);

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { serveSink } from "../../../lib/connector/connector.ts";
+import { serveSink } from "../../../lib/sdk/mod.ts";
 import {
   AdminClient,
   Code,

@@ -2,16 +2,16 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { compile } from "../../../lib/pack/javascript.ts";
 
 Deno.test("compile() links to compiled files only", () => {
-  const files = compile(["lib/apply/files.ts", "lib/base/log.ts"]);
+  const files = compile(["lib/pipelines/files/files.ts", "lib/base/log.ts"]);
   assertStringIncludes(
-    files.get("lib/apply/files.d.ts")!,
+    files.get("lib/pipelines/files/files.d.ts")!,
     "readText(path: string)",
   );
   assertStringIncludes(
     files.get("lib/base/log.js")!,
-    'from "../offline/std_log/mod.js"',
+    'from "./offline/std_log/mod.js"',
   );
-  assert(files.has("lib/offline/std_log/mod.js"));
+  assert(files.has("lib/base/offline/std_log/mod.js"));
   const unreadable = /from "(@std\/.*|.*\.ts)"/;
   assertEquals(
     [...files.keys()].filter((path) =>

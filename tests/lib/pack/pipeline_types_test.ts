@@ -1,5 +1,5 @@
 import { assert, assertRejects } from "@std/assert";
-import { loadGiven } from "../../../lib/apply/pipeline_file.ts";
+import { loadGiven } from "../../../lib/pipelines/files/pipeline_file.ts";
 import type { PipelineStage } from "../../../clients/forms/pipeline.ts";
 import { readSource } from "../../../lib/pack/package_files.ts";
 import { pipelineTypes, typesPath } from "../../../lib/pack/pipeline_types.ts";

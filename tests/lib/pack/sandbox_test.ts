@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { bundleDigest } from "../../../lib/function/sandbox_bundle.ts";
+import { bundleDigest } from "../../../lib/functions/sandbox_bundle.ts";
 import { readSource } from "../../../lib/pack/package_files.ts";
 import { sandboxDigest, sandboxFiles } from "../../../lib/pack/sandbox.ts";
 

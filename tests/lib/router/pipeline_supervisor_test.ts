@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { BackupClient } from "../../../clients/backup_client.ts";
-import { commitOffsets } from "../../../lib/metadata/consensus/offset_changes.ts";
-import type { ReplicatedState } from "../../../lib/metadata/consensus/replicated_state.ts";
+import { commitOffsets } from "../../../lib/core/cluster/consensus/offset_changes.ts";
+import type { ReplicatedState } from "../../../lib/core/cluster/consensus/replicated_state.ts";
 import { offsetLookupTimeoutMs } from "../../../lib/router/limits.ts";
 import {
   type PipelinesPort,

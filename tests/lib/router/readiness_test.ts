@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { Readiness } from "../../../lib/router/readiness.ts";
-import { Health } from "../../../lib/net/rpc/health.ts";
+import { Health } from "../../../lib/core/net/rpc/health.ts";
 import {
   HealthCheckResponseServingStatus as ServingStatus,
   type HealthMethods,
 } from "../../../proto/messages/health.ts";
 import { serviceOf } from "../../../proto/service.ts";
-import { Loopback } from "../../../lib/net/rpc/loopback.ts";
+import { Loopback } from "../../../lib/core/net/rpc/loopback.ts";
 
 const service = serviceOf<HealthMethods>("grpc.health.v1.Health");
 

@@ -5,9 +5,9 @@ import type {
   InstanceRequest,
   ServedKind,
   ServiceInstance,
-} from "../../../lib/records/flow/ports.ts";
-import type { ServiceSelection } from "../../../lib/records/pipeline/types.ts";
-import { PulledStages } from "../../../lib/records/pull/pulled_stages.ts";
+} from "../../../lib/core/flow/ports.ts";
+import type { ServiceSelection } from "../../../lib/core/topology/types.ts";
+import { PulledStages } from "../../../lib/core/pull/pulled_stages.ts";
 import { StateDirectory } from "../../../lib/router/service_directory.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";

@@ -4,14 +4,14 @@
  */
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import type { Random } from "../../../lib/base/random.ts";
-import { changedServiceNames } from "../../../lib/metadata/state/changed_services.ts";
-import { encodeCommand } from "../../../lib/metadata/state/command.ts";
+import { changedServiceNames } from "../../../lib/core/cluster/state/changed_services.ts";
+import { encodeCommand } from "../../../lib/core/cluster/state/command.ts";
 import {
   sourceIdFor,
   sourceIdLabel,
-} from "../../../lib/metadata/state/pull_assignments.ts";
-import { State } from "../../../lib/metadata/state/state.ts";
-import type { ServedStage } from "../../../lib/records/flow/ports.ts";
+} from "../../../lib/core/cluster/state/pull_assignments.ts";
+import { State } from "../../../lib/core/cluster/state/state.ts";
+import type { ServedStage } from "../../../lib/core/flow/ports.ts";
 import {
   directoryFor,
   podReplicasMax,

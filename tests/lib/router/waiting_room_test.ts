@@ -1,5 +1,5 @@
 import { assertThrows } from "@std/assert";
-import { WaitingRoom } from "../../../lib/router/events/waiting_room.ts";
+import { WaitingRoom } from "../../../lib/router/handlers/source/events/waiting_room.ts";
 
 const mib = 2 ** 20;
 

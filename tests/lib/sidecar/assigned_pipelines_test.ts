@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
+import { ChannelPool } from "../../../lib/core/net/channel_pool.ts";
 import { AssignedPipelines } from "../../../lib/sidecar/assigned_pipelines.ts";
 import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
 import type {

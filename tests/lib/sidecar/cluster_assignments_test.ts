@@ -5,9 +5,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { CoordinatorClient } from "../../../clients/coordinator_client.ts";
 import { requestIdKey } from "../../../lib/base/metadata_keys.ts";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
-import type { Handlers } from "../../../lib/net/rpc/handler.ts";
-import { RpcServer } from "../../../lib/net/rpc/server.ts";
+import { ChannelPool } from "../../../lib/core/net/channel_pool.ts";
+import type { Handlers } from "../../../lib/core/net/rpc/handler.ts";
+import { RpcServer } from "../../../lib/core/net/rpc/server.ts";
 import { AssignedPipelines } from "../../../lib/sidecar/assigned_pipelines.ts";
 import {
   ClusterAssignments,

@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { serveTransform } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
-import { Health } from "../../../lib/net/rpc/health.ts";
-import { RpcServer } from "../../../lib/net/rpc/server.ts";
+import { ChannelPool } from "../../../lib/core/net/channel_pool.ts";
+import { Health } from "../../../lib/core/net/rpc/health.ts";
+import { RpcServer } from "../../../lib/core/net/rpc/server.ts";
 import { LocalServices } from "../../../lib/sidecar/local_services.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";

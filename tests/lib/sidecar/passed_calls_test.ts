@@ -8,10 +8,10 @@ import {
   ConveyorError,
   UnansweredError,
 } from "../../../lib/base/errors.ts";
-import { Channel } from "../../../lib/net/channel.ts";
-import { errorCodes } from "../../../lib/net/http2/protocol/codes.ts";
-import { createServer } from "../../../lib/net/http2/server.ts";
-import { causeOf } from "../../../lib/records/flow/stages/error_policy.ts";
+import { Channel } from "../../../lib/core/net/channel.ts";
+import { errorCodes } from "../../../lib/core/net/http2/protocol/codes.ts";
+import { createServer } from "../../../lib/core/net/http2/server.ts";
+import { causeOf } from "../../../lib/core/flow/stages/error_policy.ts";
 import { throughSidecar } from "../../../lib/router/replicas/passed_call.ts";
 import { PassedCalls } from "../../../lib/sidecar/passed_calls.ts";
 import { rawMethod } from "../../../proto/service.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import type { Transport } from "../../../lib/net/transport.ts";
-import type { PullListener } from "../../../lib/records/pull/pull_attempt.ts";
+import type { Transport } from "../../../lib/core/net/transport.ts";
+import type { PullListener } from "../../../lib/core/pull/pull_attempt.ts";
 import { PassedPull } from "../../../lib/sidecar/passed_pull.ts";
 
 Deno.test("PassedPull counts a record without an id, which no router sees", async () => {

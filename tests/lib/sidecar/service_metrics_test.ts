@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { numbers } from "../../../lib/monitor/exposition.ts";
+import { numbers } from "../../../lib/core/monitoring/exposition.ts";
 import { serviceMetrics } from "../../../lib/sidecar/service_metrics.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import type { PartitionPosition } from "../../../lib/records/flow/ports.ts";
+import type { PartitionPosition } from "../../../lib/core/flow/ports.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { sidecarSourcesKeptMax } from "../../../lib/sidecar/limits.ts";
 import {

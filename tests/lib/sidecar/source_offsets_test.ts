@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { Loopback } from "../../../lib/net/rpc/loopback.ts";
+import { Loopback } from "../../../lib/core/net/rpc/loopback.ts";
 import { sourceOffsets } from "../../../lib/sidecar/source_offsets.ts";
 import { checkpointService } from "../../../proto/services.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { Loopback } from "../../../lib/net/rpc/loopback.ts";
+import { Loopback } from "../../../lib/core/net/rpc/loopback.ts";
 import { SourcePlaces } from "../../../lib/sidecar/source_places.ts";
 import { sidecarDataService } from "../../../proto/services.ts";
 

@@ -1,14 +1,14 @@
 /** Makes Avro and Parquet files with sizes that the product's writers never choose. */
 import { Buffer } from "node:buffer";
-import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { ByteWriter } from "../../../lib/core/records/byte_writer.ts";
 import {
   magic,
   PageType,
   Physical,
   Repetition,
-} from "../../../lib/formats/parquet/codes.ts";
-import { writeStruct } from "../../../lib/formats/parquet/thrift.ts";
-import { writeZigzag } from "../../../lib/formats/typed_values.ts";
+} from "../../../lib/connectors/shared/formats/parquet/codes.ts";
+import { writeStruct } from "../../../lib/connectors/shared/formats/parquet/thrift.ts";
+import { writeZigzag } from "../../../lib/connectors/shared/formats/typed_values.ts";
 import { letters } from "./trial.ts";
 
 /** Avro's form of a number, and of bytes or a text with their length. */

@@ -1,53 +1,56 @@
 /** The limits of sources, sinks and mirrors. */
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { indexNaming } from "../../../lib/builtin/elasticsearch/index_names.ts";
-import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
-import { driver as elasticsearch } from "../../../lib/builtin/elasticsearch/sink.ts";
-import { fileSource } from "../../../lib/builtin/file/definition.ts";
-import { failOn, matchingFiles } from "../../../lib/builtin/file/listing.ts";
-import { httpSink, httpSource } from "../../../lib/builtin/http/definition.ts";
-import { Sender } from "../../../lib/builtin/http/sender.ts";
-import { kafkaSource } from "../../../lib/builtin/kafka/definition.ts";
-import { matchesIn } from "../../../lib/builtin/kafka/topic_lookups.ts";
-import { alterationOf } from "../../../lib/builtin/mysql/binlog/alteration.ts";
-import { Words } from "../../../lib/builtin/mysql/binlog/words.ts";
-import { isSubject } from "../../../lib/builtin/nats/definition.ts";
-import { otlpSource } from "../../../lib/builtin/otlp/definition.ts";
-import { itemRecords } from "../../../lib/builtin/otlp/items.ts";
-import { shortName } from "../../../lib/builtin/postgres/mirror/sql_names.ts";
-import { ObjectCursor } from "../../../lib/builtin/s3/object_cursor.ts";
-import { prefixNaming } from "../../../lib/builtin/s3/sink.ts";
-import { DeltaLog } from "../../../lib/connector/files/delta_log.ts";
-import { pathNaming } from "../../../lib/connector/files/path_names.ts";
-import { RequestBodies } from "../../../lib/connector/http/request_bodies.ts";
+import { indexNaming } from "../../../lib/connectors/elasticsearch/index_names.ts";
+import { elasticsearchSink } from "../../../lib/connectors/elasticsearch/definition.ts";
+import { driver as elasticsearch } from "../../../lib/connectors/elasticsearch/sink.ts";
+import { fileSource } from "../../../lib/connectors/file/definition.ts";
+import { failOn, matchingFiles } from "../../../lib/connectors/file/listing.ts";
+import {
+  httpSink,
+  httpSource,
+} from "../../../lib/connectors/http/definition.ts";
+import { Sender } from "../../../lib/connectors/http/sender.ts";
+import { kafkaSource } from "../../../lib/connectors/kafka/definition.ts";
+import { matchesIn } from "../../../lib/connectors/kafka/topic_lookups.ts";
+import { alterationOf } from "../../../lib/connectors/mysql/binlog/alteration.ts";
+import { Words } from "../../../lib/connectors/mysql/binlog/words.ts";
+import { isSubject } from "../../../lib/connectors/nats/definition.ts";
+import { otlpSource } from "../../../lib/connectors/otlp/definition.ts";
+import { itemRecords } from "../../../lib/connectors/otlp/items.ts";
+import { shortName } from "../../../lib/connectors/postgres/mirror/sql_names.ts";
+import { ObjectCursor } from "../../../lib/connectors/s3/object_cursor.ts";
+import { prefixNaming } from "../../../lib/connectors/s3/sink.ts";
+import { DeltaLog } from "../../../lib/connectors/shared/files/delta_log.ts";
+import { pathNaming } from "../../../lib/connectors/shared/files/path_names.ts";
+import { RequestBodies } from "../../../lib/connectors/shared/http/request_bodies.ts";
 import {
   namesFor,
   type Naming,
-} from "../../../lib/connector/names/record_names.ts";
-import { localSchema } from "../../../lib/connector/schemas/local_schema.ts";
-import { ByteWriter } from "../../../lib/data/byte_writer.ts";
-import { decimalOf } from "../../../lib/sql/aggregate/decimal.ts";
-import { JsonNulls } from "../../../lib/sql/json_nulls.ts";
-import { RowBuffer } from "../../../lib/sql/query/row_buffer.ts";
-import { Transactions } from "../../../lib/builtin/mysql/changes/transactions.ts";
-import { GtidSet } from "../../../lib/builtin/mysql/binlog/gtid_set.ts";
-import { Unpacker } from "../../../lib/connector/buffer/unpacker.ts";
-import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
-import { Lake, Leftovers } from "../../../lib/connector/files/lake.ts";
+} from "../../../lib/connectors/shared/placeholders/record_names.ts";
+import { localSchema } from "../../../lib/connectors/shared/schemas/local_schema.ts";
+import { ByteWriter } from "../../../lib/core/records/byte_writer.ts";
+import { decimalOf } from "../../../lib/connectors/shared/sql/aggregate/decimal.ts";
+import { JsonNulls } from "../../../lib/connectors/shared/sql/json_nulls.ts";
+import { RowBuffer } from "../../../lib/connectors/shared/sql/query/row_buffer.ts";
+import { Transactions } from "../../../lib/connectors/mysql/changes/transactions.ts";
+import { GtidSet } from "../../../lib/connectors/mysql/binlog/gtid_set.ts";
+import { Unpacker } from "../../../lib/connectors/shared/buffer/unpacker.ts";
+import { BatchBuilder } from "../../../lib/core/records/batch_builder.ts";
+import { Lake, Leftovers } from "../../../lib/connectors/shared/files/lake.ts";
 import {
   type Exclusions,
   review,
-} from "../../../lib/mirror/backfill/exclusions.ts";
-import { History } from "../../../lib/mirror/history.ts";
-import { EventReader } from "../../../lib/sql/aggregate/events.ts";
-import { definitionOf } from "../../../lib/sql/aggregate/definition.ts";
-import { fieldNamed } from "../../../lib/data/field.ts";
-import { Sample } from "../../../lib/command/peek/sample.ts";
-import { tableOf } from "../../lib/builtin/postgres/backfill/marks.ts";
-import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import { driver as sqlite } from "../../../lib/builtin/sqlite/sink.ts";
-import { dumpSchema } from "../../../lib/cutover/postgres/pg_dump.ts";
+} from "../../../lib/connectors/shared/mirror/backfill/exclusions.ts";
+import { History } from "../../../lib/connectors/shared/mirror/history.ts";
+import { EventReader } from "../../../lib/connectors/shared/sql/aggregate/events.ts";
+import { definitionOf } from "../../../lib/connectors/shared/sql/aggregate/definition.ts";
+import { fieldNamed } from "../../../lib/core/records/field.ts";
+import { Sample } from "../../../lib/cli/commands/peek/sample.ts";
+import { tableOf } from "../../lib/connectors/postgres/backfill/marks.ts";
+import { sqliteSink } from "../../../lib/connectors/sqlite/definition.ts";
+import { driver as sqlite } from "../../../lib/connectors/sqlite/sink.ts";
+import { dumpSchema } from "../../../lib/connectors/postgres/cutover/pg_dump.ts";
 import { Follower } from "../../fixtures/drivers/file_follower.ts";
 import { batchCodec, batchOf } from "../../fixtures/drivers/batches.ts";
 import {

@@ -1,14 +1,14 @@
 /** The limits of downloads. */
 import { assertRejects } from "@std/assert";
-import { fileSource } from "../../../lib/builtin/file/definition.ts";
-import { Busy, download } from "../../../lib/builtin/file/download.ts";
-import { PageTrail } from "../../../lib/builtin/file/download_pages.ts";
-import { factsText } from "../../../lib/builtin/file/page_facts.ts";
+import { fileSource } from "../../../lib/connectors/file/definition.ts";
+import { Busy, download } from "../../../lib/connectors/file/download.ts";
+import { PageTrail } from "../../../lib/connectors/file/download_pages.ts";
+import { factsText } from "../../../lib/connectors/file/page_facts.ts";
 import {
   firstPage,
   laterPage,
-} from "../../../lib/builtin/file/page_request.ts";
-import type { Stream } from "../../../lib/builtin/file/stream_bytes.ts";
+} from "../../../lib/connectors/file/page_request.ts";
+import type { Stream } from "../../../lib/connectors/file/stream_bytes.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import {

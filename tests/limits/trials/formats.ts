@@ -2,21 +2,21 @@
 import { Buffer } from "node:buffer";
 import { deflateRawSync } from "node:zlib";
 import { assert, assertEquals } from "@std/assert";
-import { fileSource } from "../../../lib/builtin/file/definition.ts";
-import { FileRecords } from "../../../lib/connector/files/file_records.ts";
+import { fileSource } from "../../../lib/connectors/file/definition.ts";
+import { FileRecords } from "../../../lib/connectors/shared/files/file_records.ts";
 import {
   binaryFormat,
   binaryReader,
   type ReaderName,
-} from "../../../lib/formats/binary_format.ts";
-import { ByteReader } from "../../../lib/formats/byte_reader.ts";
-import { tablesInFile } from "../../../lib/formats/file_tables.ts";
-import type { InputFormat } from "../../../lib/formats/format.ts";
-import { readChunkBytes } from "../../../lib/formats/limits.ts";
-import { Struct } from "../../../lib/formats/parquet/thrift.ts";
-import { RowList } from "../../../lib/formats/row_list.ts";
-import { RowReader } from "../../../lib/formats/row_reader.ts";
-import { timeIn } from "../../../lib/table/time_text.ts";
+} from "../../../lib/connectors/shared/formats/binary_format.ts";
+import { ByteReader } from "../../../lib/connectors/shared/formats/byte_reader.ts";
+import { tablesInFile } from "../../../lib/connectors/shared/formats/file_tables.ts";
+import type { InputFormat } from "../../../lib/connectors/shared/formats/format.ts";
+import { readChunkBytes } from "../../../lib/connectors/shared/formats/limits.ts";
+import { Struct } from "../../../lib/connectors/shared/formats/parquet/thrift.ts";
+import { RowList } from "../../../lib/connectors/shared/formats/row_list.ts";
+import { RowReader } from "../../../lib/connectors/shared/formats/row_reader.ts";
+import { timeIn } from "../../../lib/connectors/shared/column_types/time_text.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   optionsOf,

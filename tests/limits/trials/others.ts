@@ -10,32 +10,32 @@ const tests:
       "messageBytesMax",
     ],
     [
-      "lib/records/flow/credit",
+      "lib/core/flow/credit",
       "stays within its limits of records and bytes if a sink hangs",
       "sourceRecordsMax sourceBytesMax",
     ],
     [
-      "lib/records/flow/credit",
+      "lib/core/flow/credit",
       "leaves room for other sources beside stuck ones",
       "bufferRecordsMax bufferBytesMax",
     ],
     [
-      "lib/records/flow/many_partitions",
+      "lib/core/flow/many_partitions",
       "removes idle partitions to make room",
       "partitionsTrackedMax",
     ],
     [
-      "lib/records/flow/many_partitions",
+      "lib/core/flow/many_partitions",
       "the same fresh partition, and forgets it after them",
       "freshPartitionKeptMs",
     ],
     [
-      "lib/records/dead_letters/kv_dead_letters",
+      "lib/core/dead_letters/kv_dead_letters",
       "refuses dead letters above each limit",
       "pipelineLettersMax deadLettersMax deadLetterBytesMax",
     ],
     [
-      "lib/net/http2/port_crowd",
+      "lib/core/net/http2/port_crowd",
       "but not the first ones of a connection",
       "connectionCallsMin",
     ],
@@ -55,12 +55,12 @@ const tests:
       "functionKeptBytesMax",
     ],
     [
-      "lib/connector/schemas/registry",
+      "lib/connectors/shared/schemas/registry",
       "a registry that learns its id late",
       "registryLagMs",
     ],
     [
-      "lib/builtin/file/stream_source",
+      "lib/connectors/file/stream_source",
       "not forever for a silent one",
       "downloadSilenceMs",
     ],
@@ -85,12 +85,12 @@ const tests:
       "objectFailuresMax",
     ],
     [
-      "lib/connector/http/request_bodies",
+      "lib/connectors/shared/http/request_bodies",
       "refuses each late body",
       "requestBodyMs",
     ],
     [
-      "lib/connector/http/request_bodies",
+      "lib/connectors/shared/http/request_bodies",
       "counts a body until it is released",
       "openRequestBytesMax",
     ],
@@ -100,7 +100,7 @@ const tests:
       "mysqlKeylessRowsMax",
     ],
     [
-      "lib/metadata/consensus/metadata",
+      "lib/core/cluster/consensus/metadata",
       "refuses an oversized command",
       "commandBytesMax",
     ],

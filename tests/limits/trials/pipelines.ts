@@ -2,21 +2,24 @@
 import { hash } from "node:crypto";
 import { promises as dns } from "node:dns";
 import { parseAllDocuments } from "yaml";
-import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
-import { boundedYaml, yamlValue } from "../../../lib/apply/yaml_bounds.ts";
-import { Grants } from "../../../lib/hosting/stages/grants.ts";
-import { functionSecrets } from "../../../lib/hosting/stages/secrets.ts";
-import { checkSize } from "../../../lib/metadata/backup/backup_rules.ts";
-import { historyChangeBytes } from "../../../lib/metadata/state/history.ts";
-import { bundleFunction } from "../../../lib/apply/function_bundle.ts";
+import { readPipelines } from "../../../lib/pipelines/files/pipeline_file.ts";
+import {
+  boundedYaml,
+  yamlValue,
+} from "../../../lib/pipelines/files/yaml_bounds.ts";
+import { Grants } from "../../../lib/router/hosting/stages/grants.ts";
+import { functionSecrets } from "../../../lib/router/hosting/stages/secrets.ts";
+import { checkSize } from "../../../lib/core/cluster/backup/backup_rules.ts";
+import { historyChangeBytes } from "../../../lib/core/cluster/state/history.ts";
+import { bundleFunction } from "../../../lib/pipelines/files/function_bundle.ts";
 import {
   defaultBounds,
   requireRoom,
-} from "../../../lib/hosting/stages/hosted_bounds.ts";
-import { KeyTable } from "../../../lib/records/dedupe/key_table.ts";
-import { dedupeSettings } from "../../../lib/records/pipeline/dedupe_settings.ts";
-import { Faults } from "../../../lib/records/pipeline/faults.ts";
-import { replicaUrls } from "../../../lib/hosting/addresses/service_target.ts";
+} from "../../../lib/router/hosting/stages/hosted_bounds.ts";
+import { KeyTable } from "../../../lib/core/dedupe/key_table.ts";
+import { dedupeSettings } from "../../../lib/core/topology/dedupe_settings.ts";
+import { Faults } from "../../../lib/core/topology/faults.ts";
+import { replicaUrls } from "../../../lib/router/hosting/addresses/service_target.ts";
 import { machineWith } from "../../fixtures/state/stored_plans.ts";
 import { Machine } from "../../fixtures/state/machine.ts";
 import {

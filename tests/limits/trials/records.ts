@@ -4,25 +4,25 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { PushQueue } from "../../../clients/push_queue.ts";
 import { type Log, log } from "../../../lib/base/log.ts";
 import { pushedBytes } from "../../../clients/record_bytes.ts";
-import { FunctionConsole } from "../../../lib/function/function_console.ts";
-import { LookupCalls } from "../../../lib/hosting/worker/lookup_calls.ts";
-import { RecordSchema } from "../../../lib/kit/record_schema.ts";
-import { HeaderBlocks } from "../../../lib/net/http2/protocol/header_blocks.ts";
-import { headOf } from "../../../lib/records/dead_letters/letter.ts";
+import { FunctionConsole } from "../../../lib/functions/function_console.ts";
+import { LookupCalls } from "../../../lib/router/hosting/worker/lookup_calls.ts";
+import { RecordSchema } from "../../../lib/sdk/record_schema.ts";
+import { HeaderBlocks } from "../../../lib/core/net/http2/protocol/header_blocks.ts";
+import { headOf } from "../../../lib/core/dead_letters/letter.ts";
 import {
   compileExpression,
   failureText,
-} from "../../../lib/records/pipeline/expression.ts";
-import { RecordReader } from "../../../lib/records/pipeline/record_reader.ts";
-import { readEvents } from "../../../lib/router/events/event_request.ts";
-import { WaitingRoom } from "../../../lib/router/events/waiting_room.ts";
+} from "../../../lib/core/topology/expressions/expression.ts";
+import { RecordReader } from "../../../lib/core/topology/record_reader.ts";
+import { readEvents } from "../../../lib/router/handlers/source/events/event_request.ts";
+import { WaitingRoom } from "../../../lib/router/handlers/source/events/waiting_room.ts";
 import {
   pushCallBytes,
   waitingPushBytesMax,
 } from "../../../lib/router/limits.ts";
-import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { ByteWriter } from "../../../lib/core/records/byte_writer.ts";
 import { pushService } from "../../../proto/services.ts";
-import { Pages } from "../../../lib/function/sandbox/network/pages.ts";
+import { Pages } from "../../../lib/functions/sandbox/network/pages.ts";
 import { orders } from "../../fixtures/flow/world_source.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import { hosted, resultsOf } from "../../fixtures/drivers/function_calls.ts";
@@ -217,7 +217,7 @@ export const recordTrials: readonly Trial[] = [
     async (n) => (await printed([letters(n)]))[0] === letters(n),
   ),
   refused(
-    "data.jsonDepthMax",
+    "records.jsonDepthMax",
     "a function's result",
     (n) =>
       returned(

@@ -1,13 +1,13 @@
 /** The limits that only a real server shows. */
 import { assertEquals } from "@std/assert";
-import { mysqlSink } from "../../../lib/builtin/mysql/definition.ts";
-import { driver as mysql } from "../../../lib/builtin/mysql/sink.ts";
+import { mysqlSink } from "../../../lib/connectors/mysql/definition.ts";
+import { driver as mysql } from "../../../lib/connectors/mysql/sink.ts";
 import {
   catalogTables,
   publishedTables,
-} from "../../../lib/builtin/postgres/backfill/catalog_tables.ts";
-import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
-import { driver as redis } from "../../../lib/builtin/redis/sink.ts";
+} from "../../../lib/connectors/postgres/backfill/catalog_tables.ts";
+import { postgresSource } from "../../../lib/connectors/postgres/definition.ts";
+import { driver as redis } from "../../../lib/connectors/redis/sink.ts";
 import { Source } from "../../connectors/mysql/change_source.ts";
 import { sinkOptions } from "../../connectors/redis/trial.ts";
 import { MySqlServer } from "../../connectors/servers/mysql.ts";

@@ -4,16 +4,16 @@
  */
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { pause } from "../../../lib/base/pause.ts";
-import { MetadataNode } from "../../../lib/metadata/consensus/metadata_node.ts";
-import { PeerGate } from "../../../lib/metadata/consensus/peer_gate.ts";
-import { OtherHistoryError } from "../../../lib/metadata/consensus/refusal.ts";
-import { Replicated } from "../../../lib/metadata/consensus/replicated.ts";
+import { MetadataNode } from "../../../lib/core/cluster/consensus/metadata_node.ts";
+import { PeerGate } from "../../../lib/core/cluster/consensus/peer_gate.ts";
+import { OtherHistoryError } from "../../../lib/core/cluster/consensus/refusal.ts";
+import { Replicated } from "../../../lib/core/cluster/consensus/replicated.ts";
 import {
   emptyStore,
   openStore,
-} from "../../../lib/metadata/store/open_store.ts";
-import type { NodeIdentity } from "../../../lib/metadata/store/store.ts";
-import { foundingHandlers } from "../../../lib/router/handlers/founding_handler.ts";
+} from "../../../lib/core/cluster/store/open_store.ts";
+import type { NodeIdentity } from "../../../lib/core/cluster/store/store.ts";
+import { foundingHandlers } from "../../../lib/router/handlers/cluster/founding_handler.ts";
 import { Arrival } from "../../../lib/router/members/arrival.ts";
 import { isShutOut } from "../../../lib/router/members/find_cluster.ts";
 import type { Seat } from "../../../lib/router/members/greeting.ts";
@@ -22,7 +22,7 @@ import {
   firstState,
   joinedAs,
   type Membership,
-} from "../../../lib/router/membership.ts";
+} from "../../../lib/router/members/membership.ts";
 import {
   type KvChange,
   KvMachine,

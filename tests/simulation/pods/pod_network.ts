@@ -1,6 +1,6 @@
 /** The network between pods. A message goes to an address, and finds whichever router runs there now. */
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import type { LeaderPort } from "../../../lib/metadata/consensus/metadata.ts";
+import type { LeaderPort } from "../../../lib/core/cluster/consensus/metadata.ts";
 import type { FoundingPort } from "../../../lib/router/members/greeting.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import {

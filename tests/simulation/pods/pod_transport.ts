@@ -3,8 +3,8 @@ import { asConveyorError } from "../../../lib/base/errors.ts";
 import type {
   Admission,
   PeerGate,
-} from "../../../lib/metadata/consensus/peer_gate.ts";
-import type { TransportEvents } from "../../../lib/metadata/consensus/transport.ts";
+} from "../../../lib/core/cluster/consensus/peer_gate.ts";
+import type { TransportEvents } from "../../../lib/core/cluster/consensus/transport.ts";
 import type { Process } from "../process.ts";
 import { type Reachable, SimTransport } from "../sim_transport.ts";
 import type { Up } from "./pod.ts";

@@ -1,6 +1,6 @@
 /** The pods of a simulation, a client that writes through them, and the rules that must hold at all times. */
-import { resolveConsensusOptions } from "../../../lib/metadata/consensus/settings.ts";
-import type { NodeIdentity } from "../../../lib/metadata/store/store.ts";
+import { resolveConsensusOptions } from "../../../lib/core/cluster/consensus/settings.ts";
+import type { NodeIdentity } from "../../../lib/core/cluster/store/store.ts";
 import { encodeKvCommand } from "../../fixtures/consensus/kv_machine.ts";
 import type { Chance } from "../chance.ts";
 import { Network } from "../network.ts";

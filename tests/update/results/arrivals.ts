@@ -6,9 +6,9 @@ import type postgres from "postgres";
 import {
   binaryFormat,
   binaryNames,
-} from "../../../lib/formats/binary_format.ts";
-import { RowList } from "../../../lib/formats/row_list.ts";
-import type { DataType } from "../../../lib/table/data_type.ts";
+} from "../../../lib/connectors/shared/formats/binary_format.ts";
+import { RowList } from "../../../lib/connectors/shared/formats/row_list.ts";
+import type { DataType } from "../../../lib/connectors/shared/column_types/data_type.ts";
 import { linesOf } from "../../fixtures/releases/pipelines.ts";
 
 export type Readings = [name: string, text: string][];

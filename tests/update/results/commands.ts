@@ -8,8 +8,9 @@ import { createInterface } from "node:readline";
 import process from "node:process";
 
 const root = Deno.args[0]!;
-const code = root +
-  (existsSync(`${root}lib/command`) ? "lib/command" : "clients/ctl");
+const code = ["lib/cli", "lib/command", "clients/ctl"]
+  .map((folder) => root + folder)
+  .find((folder) => existsSync(`${folder}/run_ctl.ts`));
 const { runCtl } = await import(`${code}/run_ctl.ts`);
 const { commands } = await import(`${code}/commands.ts`);
 for await (const line of createInterface(process.stdin)) {

@@ -10,7 +10,11 @@ import { resultsOf } from "./results.ts";
 import type { Step } from "./steps.ts";
 
 /** This version's code runs the cases and reads the targets, so a change of it can change the text of a result. */
-const readers = ["tests/update/results", "lib/formats", "lib/table"]
+const readers = [
+  "tests/update/results",
+  "lib/connectors/shared/formats",
+  "lib/connectors/shared/column_types",
+]
   .flatMap((folder) => filesAt(folder))
   .filter((path) => !path.endsWith("/allowed.ts")).sort();
 

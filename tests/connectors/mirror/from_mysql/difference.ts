@@ -1,5 +1,5 @@
 /** Compares the server's own `select` with a target's own reader. It uses no conversion of the mirror. */
-import { quoted } from "../../../../lib/builtin/mysql/connection.ts";
+import { quoted } from "../../../../lib/connectors/mysql/connection.ts";
 import type { Texts } from "../../../contract/acceptance/mirror_subject.ts";
 import type { MySqlServer } from "../../servers/mysql.ts";
 import { rowDifference, type Target } from "../targets.ts";

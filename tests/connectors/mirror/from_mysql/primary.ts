@@ -1,6 +1,6 @@
 /** The source of the random test: a primary of MySQL or MariaDB, behind an address that follows each failover. */
-import { Connection } from "../../../../lib/builtin/mysql/connection.ts";
-import { isServerError } from "../../../../lib/builtin/mysql/faults.ts";
+import { Connection } from "../../../../lib/connectors/mysql/connection.ts";
+import { isServerError } from "../../../../lib/connectors/mysql/faults.ts";
 import { Link } from "../../../fixtures/net/link.ts";
 import { TcpProxy } from "../../../fixtures/net/tcp_proxy.ts";
 import { until } from "../../../fixtures/time/until.ts";

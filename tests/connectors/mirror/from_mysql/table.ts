@@ -1,5 +1,5 @@
 /** A table of the random test, as the migrations so far have left it. Each value is SQL that follows from a number. */
-import { quoted } from "../../../../lib/builtin/mysql/connection.ts";
+import { quoted } from "../../../../lib/connectors/mysql/connection.ts";
 import type { Chance } from "../../../simulation/chance.ts";
 
 export interface Type {

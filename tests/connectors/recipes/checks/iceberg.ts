@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { templates } from "../../../../lib/command/init/templates.ts";
+import { templates } from "../../../../lib/cli/commands/init/templates.ts";
 import { readSource } from "../../../../lib/pack/package_files.ts";
 import { Recipe, type RecipeChecks } from "../../../fixtures/manual/recipe.ts";
 import { freePort } from "../../../fixtures/process/free_ports.ts";

@@ -2,9 +2,9 @@
 import { dirname } from "node:path";
 import { assertEquals } from "@std/assert";
 import { AwsClient } from "aws4fetch";
-import { s3Source } from "../../../../lib/builtin/s3/definition.ts";
-import { driver } from "../../../../lib/builtin/s3/source.ts";
-import type { Reader } from "../../../../lib/connector/contract.ts";
+import { s3Source } from "../../../../lib/connectors/s3/definition.ts";
+import { driver } from "../../../../lib/connectors/s3/source.ts";
+import type { Reader } from "../../../../lib/connectors/shared/contract/contract.ts";
 import {
   optionsOf,
   Reading,

@@ -1,8 +1,8 @@
 /** The recipes that need no server. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
-import { init } from "../../../../lib/command/init/init.ts";
-import { templates } from "../../../../lib/command/init/templates.ts";
+import { init } from "../../../../lib/cli/commands/init/init.ts";
+import { templates } from "../../../../lib/cli/commands/init/templates.ts";
 import type { RecipeChecks } from "../../../fixtures/manual/recipe.ts";
 
 export const checks: RecipeChecks = {

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
-import { tailsMax } from "../../../../lib/router/handlers/tail_handler.ts";
+import { tailsMax } from "../../../../lib/router/handlers/admin/tail_handler.ts";
 import { streamsMax } from "../../../../lib/router/dashboard/live_streams.ts";
 import { shownBytes } from "../../../../lib/router/dashboard/cluster_letters.ts";
 import { pageDigest } from "../../../../lib/router/dashboard/generate.ts";

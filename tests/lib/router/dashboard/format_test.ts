@@ -1,5 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { Histogram, quantileMs } from "../../../../lib/monitor/histogram.ts";
+import {
+  Histogram,
+  quantileMs,
+} from "../../../../lib/core/monitoring/histogram.ts";
 import {
   causeFirst,
   latency,

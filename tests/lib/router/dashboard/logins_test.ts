@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import type { Caller } from "../../../../lib/net/access/tokens_file.ts";
-import { Access } from "../../../../lib/net/access/access.ts";
-import { roles } from "../../../../lib/net/access/roles.ts";
+import type { Caller } from "../../../../lib/core/net/access/tokens_file.ts";
+import { Access } from "../../../../lib/core/net/access/access.ts";
+import { roles } from "../../../../lib/core/net/access/roles.ts";
 import {
   linkMs,
   loginMs,

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { parse } from "yaml";
-import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
+import { readPipelines } from "../../../../lib/pipelines/files/pipeline_file.ts";
 import { configText } from "../../../../lib/router/dashboard/pipeline_text.ts";
 
 const url = 'url: "http://127.0.0.1:1"';

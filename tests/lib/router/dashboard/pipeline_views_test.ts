@@ -7,8 +7,8 @@ import {
 import { Query } from "../../../../lib/router/dashboard/query.ts";
 import { Survey } from "../../../../lib/router/dashboard/survey.ts";
 import { PipelineTraffic } from "../../../../lib/router/dashboard/traffic.ts";
-import { keepReport } from "../../../../lib/hosting/stages/copy_reports.ts";
-import { ReplicatedGaps } from "../../../../lib/hosting/stages/replicated_gaps.ts";
+import { keepReport } from "../../../../lib/router/hosting/stages/copy_reports.ts";
+import { ReplicatedGaps } from "../../../../lib/router/hosting/stages/replicated_gaps.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
@@ -17,7 +17,7 @@ import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { planFrom, postgres } from "../../../fixtures/flow/plans.ts";
 import { problemReport } from "../../../fixtures/routers/problem_report.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
-import { AdminClient } from "../../../../lib/apply/admin_client.ts";
+import { AdminClient } from "../../../../lib/pipelines/apply/admin_client.ts";
 
 Deno.test("pipelineView() links the offsets of a buffer's reader, and the overview shows its gap", async () => {
   await using cluster = await StateCluster.start(1);

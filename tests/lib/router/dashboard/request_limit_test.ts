@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { Guard } from "../../../../lib/net/access/guard.ts";
-import { noFacts } from "../../../../lib/net/access/reach.ts";
+import { Guard } from "../../../../lib/core/net/access/guard.ts";
+import { noFacts } from "../../../../lib/core/net/access/reach.ts";
 import { Query } from "../../../../lib/router/dashboard/query.ts";
 import { requestLimit } from "../../../../lib/router/dashboard/request_limit.ts";
 import type { Session } from "../../../../lib/router/dashboard/types.ts";

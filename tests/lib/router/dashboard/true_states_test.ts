@@ -1,6 +1,6 @@
 /** The states and rates that the page gets, for a real flow in virtual time. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import type { Reach } from "../../../../lib/net/access/reach.ts";
+import type { Reach } from "../../../../lib/core/net/access/reach.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 import { WatchedFlow } from "../../../fixtures/routers/watched_flow.ts";
 

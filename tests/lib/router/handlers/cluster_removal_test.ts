@@ -1,13 +1,13 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
-import type { Metadata } from "../../../../lib/metadata/consensus/metadata.ts";
-import { PeerGate } from "../../../../lib/metadata/consensus/peer_gate.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
+import type { Metadata } from "../../../../lib/core/cluster/consensus/metadata.ts";
+import { PeerGate } from "../../../../lib/core/cluster/consensus/peer_gate.ts";
+import { Loopback } from "../../../../lib/core/net/rpc/loopback.ts";
 import {
   ClusterHandler,
   type ClusterMetadata,
-} from "../../../../lib/router/handlers/cluster_handler.ts";
+} from "../../../../lib/router/handlers/cluster/cluster_handler.ts";
 import { clusterService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {

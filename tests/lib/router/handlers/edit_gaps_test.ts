@@ -1,7 +1,7 @@
 /** The gap of an edit is stored with the edit, and only then. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { gapMetric } from "../../../../lib/hosting/stages/open_gaps.ts";
+import { gapMetric } from "../../../../lib/router/hosting/stages/open_gaps.ts";
 import { adminService } from "../../../../proto/services.ts";
 import { changes, planWith } from "../../../fixtures/flow/edits.ts";
 import { configCodec } from "../../../fixtures/flow/pipelines.ts";

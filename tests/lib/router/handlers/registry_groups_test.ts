@@ -3,7 +3,7 @@ import { Code } from "../../../../lib/base/errors.ts";
 import {
   groupPartitions,
   leaseSweepMs,
-} from "../../../../lib/metadata/limits.ts";
+} from "../../../../lib/core/cluster/limits.ts";
 import { EventType } from "../../../../proto/messages/registry.ts";
 import {
   adminService,

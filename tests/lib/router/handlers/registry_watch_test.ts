@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { watchEventsMax } from "../../../../lib/metadata/consensus/event_log.ts";
+import { watchEventsMax } from "../../../../lib/core/cluster/consensus/event_log.ts";
 import { HealthStatus } from "../../../../proto/messages/common.ts";
 import { EventType } from "../../../../proto/messages/registry.ts";
 import { registryService } from "../../../../proto/services.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { firstPlan } from "../../../../lib/plan/edits/renames.ts";
-import { Ids } from "../../../../lib/plan/shown_ids.ts";
+import { firstPlan } from "../../../../lib/pipelines/plan/edits/renames.ts";
+import { Ids } from "../../../../lib/pipelines/plan/shown_ids.ts";
 import {
   shownAnswer,
   shownStatus,

@@ -4,13 +4,13 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { problemLines } from "../../../../lib/command/status/problems.ts";
+import { problemLines } from "../../../../lib/cli/commands/status/problems.ts";
 import {
   type ProblemKind,
   problemKinds,
-} from "../../../../lib/monitor/problems/kinds.ts";
+} from "../../../../lib/core/monitoring/problems/kinds.ts";
 import { bannerOf } from "../../../../lib/router/dashboard/banner.ts";
-import { troubleText } from "../../../../lib/command/status/trouble_text.ts";
+import { troubleText } from "../../../../lib/cli/commands/status/trouble_text.ts";
 import { UnavailablePolicy } from "../../../../proto/messages/router.ts";
 import {
   batches,
@@ -27,7 +27,7 @@ import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { orders } from "../../../fixtures/flow/world_source.ts";
 import { invalidPipelines } from "../../../../lib/router/problems/process_finders.ts";
-import { LeftOutTracker } from "../../../../lib/hosting/stages/left_out_tracker.ts";
+import { LeftOutTracker } from "../../../../lib/router/hosting/stages/left_out_tracker.ts";
 
 const minuteMs = 60_000;
 /** It stands for a secret or a part of a record in an error. */

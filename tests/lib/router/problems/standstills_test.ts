@@ -1,13 +1,13 @@
 /** Sources that stand still without an error, over a real state in virtual time. A new finder stands for a restart. */
 import { assertEquals } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
-import { checkpointOf } from "../../../../lib/connector/cursor/cursor_store.ts";
+import { checkpointOf } from "../../../../lib/sdk/cursors/cursor_store.ts";
 import {
   type LastRun,
   lastRunName,
   triggerName,
-} from "../../../../lib/connector/schedule/last_run.ts";
-import { StandingLags } from "../../../../lib/hosting/stages/standing_lags.ts";
+} from "../../../../lib/connectors/shared/schedule/last_run.ts";
+import { StandingLags } from "../../../../lib/router/hosting/stages/standing_lags.ts";
 import { missingSourceFinder } from "../../../../lib/router/problems/missing_sources.ts";
 import { stalledRunFinder } from "../../../../lib/router/problems/stalled_runs.ts";
 import { ServiceType } from "../../../../proto/messages/common.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
-import { firstState } from "../../../../lib/router/membership.ts";
+import { openKvStore } from "../../../../lib/core/cluster/store/open_kv_store.ts";
+import { firstState } from "../../../../lib/router/members/membership.ts";
 import {
   giveUpHistory,
   noteReported,

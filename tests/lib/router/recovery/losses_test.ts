@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { encodeCommand } from "../../../../lib/metadata/state/command.ts";
-import { State } from "../../../../lib/metadata/state/state.ts";
-import { reportCommand } from "../../../../lib/router/letters/letter_reports.ts";
+import { encodeCommand } from "../../../../lib/core/cluster/state/command.ts";
+import { State } from "../../../../lib/core/cluster/state/state.ts";
+import { reportCommand } from "../../../../lib/router/dead_letters/letter_reports.ts";
 import { lossesOf } from "../../../../lib/router/recovery/losses.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Command } from "../../../../proto/messages/state.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { LockedError } from "../../../../lib/metadata/store/file_lock.ts";
+import { LockedError } from "../../../../lib/core/cluster/store/file_lock.ts";
 import { order, serveOrders } from "../../../../lib/router/recovery/orders.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 

@@ -1,8 +1,8 @@
 /** What `recover` makes of the answers of the other members, which a small server gives here. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { openMemoryStore } from "../../../../lib/metadata/store/open_kv_store.ts";
-import { RpcServer } from "../../../../lib/net/rpc/server.ts";
-import { firstState } from "../../../../lib/router/membership.ts";
+import { openMemoryStore } from "../../../../lib/core/cluster/store/open_kv_store.ts";
+import { RpcServer } from "../../../../lib/core/net/rpc/server.ts";
+import { firstState } from "../../../../lib/router/members/membership.ts";
 import { takeStep } from "../../../../lib/router/recovery/recovery.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {

@@ -3,28 +3,28 @@ import { assert, assertEquals } from "@std/assert";
 import {
   checkpointOf,
   cursorIn,
-} from "../../../../lib/connector/cursor/cursor_store.ts";
-import { cursorNumbers } from "../../../../lib/connector/cursor/limits.ts";
-import { encodeEnvelope } from "../../../../lib/metadata/consensus/envelope.ts";
-import { Replicated } from "../../../../lib/metadata/consensus/replicated.ts";
-import { encodeConfChange } from "../../../../lib/metadata/raft/conf_change.ts";
+} from "../../../../lib/sdk/cursors/cursor_store.ts";
+import { cursorNumbers } from "../../../../lib/sdk/cursors/limits.ts";
+import { encodeEnvelope } from "../../../../lib/core/cluster/consensus/envelope.ts";
+import { Replicated } from "../../../../lib/core/cluster/consensus/replicated.ts";
+import { encodeConfChange } from "../../../../lib/core/cluster/raft/conf_change.ts";
 import type {
   ConfChangeSingle,
   Entry,
-} from "../../../../lib/metadata/raft/types.ts";
-import { encodeCommand } from "../../../../lib/metadata/state/command.ts";
-import { State } from "../../../../lib/metadata/state/state.ts";
-import { decodeIdentity } from "../../../../lib/metadata/store/identity.ts";
-import type { Kv } from "../../../../lib/metadata/store/kv.ts";
-import { identityKey } from "../../../../lib/metadata/store/kv_keys.ts";
-import type { KvStore } from "../../../../lib/metadata/store/kv_store.ts";
-import { openStore } from "../../../../lib/metadata/store/open_store.ts";
-import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
-import { storedIdentity } from "../../../../lib/metadata/store/stored_identity.ts";
+} from "../../../../lib/core/cluster/raft/types.ts";
+import { encodeCommand } from "../../../../lib/core/cluster/state/command.ts";
+import { State } from "../../../../lib/core/cluster/state/state.ts";
+import { decodeIdentity } from "../../../../lib/core/cluster/store/identity.ts";
+import type { Kv } from "../../../../lib/core/cluster/store/kv.ts";
+import { identityKey } from "../../../../lib/core/cluster/store/kv_keys.ts";
+import type { KvStore } from "../../../../lib/core/cluster/store/kv_store.ts";
+import { openStore } from "../../../../lib/core/cluster/store/open_store.ts";
+import { openKvStore } from "../../../../lib/core/cluster/store/open_kv_store.ts";
+import { storedIdentity } from "../../../../lib/core/cluster/store/stored_identity.ts";
 import {
   reportCommand,
   reportOf,
-} from "../../../../lib/router/letters/letter_reports.ts";
+} from "../../../../lib/router/dead_letters/letter_reports.ts";
 import {
   installAtRest,
   remainsOf,

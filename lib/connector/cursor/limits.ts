@@ -1,6 +1,0 @@
-/** The limits of `lib/connector/cursor/`. Each comment says what happens at the limit. */
-
-/** Pause between two saves of a cursor. After a crash, the records of this time are repeated. */
-export const cursorSaveMs = 200;
-/** Sequence numbers that a read with cursors reserves. When they are used, a new read starts. */
-export const cursorNumbers = 1_000_000_000n;

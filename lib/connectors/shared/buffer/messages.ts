@@ -1,0 +1,117 @@
+/**
+ * The stored form of both buffers. A message is a serialized RecordBatch with records of one partition.
+ * Later versions must read these messages and choose the same partitions.
+ */
+import { FieldReader, varintSize } from "../../../../proto/field_reader.ts";
+import { RecordView } from "../../../../proto/record_view.ts";
+import { WireError } from "../../../../proto/wire.ts";
+import { takeBytes } from "../../../base/byte_pool.ts";
+import { crc32cIn } from "../../../base/crc32c.ts";
+import type { BatchView } from "../../../core/records/batch_view.ts";
+import { ByteWriter } from "../../../core/records/byte_writer.ts";
+import { hashOfNames } from "../../../core/flow/lineage.ts";
+import { bufferMessageRecords } from "./limits.ts";
+
+/** RecordBatch.records */
+export const recordTag = 0x12;
+/** Record.id */
+export const idTag = 0x0a;
+
+export interface Packed {
+  /** The indexes of its records in the batch. */
+  readonly indexes: readonly number[];
+  /** They can be a part of the batch. */
+  readonly bytes: Uint8Array;
+}
+
+/** Packs the records of `share` into messages, in order. Only a message of one record can exceed `bytesMax`. */
+export function* pack(
+  batch: BatchView,
+  share: readonly number[],
+  bytesMax: number,
+): Generator<Packed> {
+  const { starts, ends } = batch.records;
+  for (let from = 0, to = 0; from < share.length; from = to) {
+    let size = 0;
+    for (; to < share.length && to - from < bufferMessageRecords; to++) {
+      const length = ends[share[to]!]! - starts[share[to]!]!;
+      const larger = size + 1 + varintSize(length) + length;
+      if (larger > bytesMax && to > from) break;
+      size = larger;
+    }
+    const indexes = share.slice(from, to);
+    yield { indexes, bytes: joined(batch, indexes, size) };
+  }
+}
+
+/** Records that follow each other are not copied. */
+function joined(
+  { bytes, view, records: { starts, ends } }: BatchView,
+  indexes: readonly number[],
+  size: number,
+): Uint8Array {
+  const first = indexes[0]!, end = ends[indexes.at(-1)!]!;
+  const start = starts[first]! - varintSize(ends[first]! - starts[first]!) - 1;
+  if (end - start === size && bytes[start] === recordTag) {
+    return bytes.subarray(start, end);
+  }
+  const out = new ByteWriter(takeBytes(size));
+  for (const i of indexes) {
+    out.byte(recordTag).varint(ends[i]! - starts[i]!)
+      .range(view, starts[i]!, ends[i]!);
+  }
+  return out.written;
+}
+
+/** For bytes that any program may have written. Zero if the message is not from a router. */
+export function countRecords(bytes: Uint8Array): number {
+  try {
+    const { count, starts, ends } = new RecordView().reset(bytes).addBatch();
+    const fields = new FieldReader(bytes);
+    for (let i = 0; i < count; i++) {
+      fields.pos = starts[i]!;
+      fields.end = ends[i]!;
+      if (!fields.next(idTag)) return 0;
+    }
+    return count;
+  } catch (error) {
+    if (error instanceof WireError) return 0;
+    throw error;
+  }
+}
+
+/**
+ * For each partition, the indexes of its records. Records with the same key share a partition. So do
+ * records without a key from one partition of a source.
+ */
+export function sharesOf(
+  { bytes, view, count, keys }: BatchView,
+  partitions: number,
+): number[][] {
+  if (partitions === 1) return [allOf(count)];
+  const shares = Array.from({ length: partitions }, (): number[] => []);
+  const { ids } = new RecordView().reset(bytes).addBatch();
+  let source: string | undefined;
+  let sourceHash = 0;
+  for (let i = 0; i < count; i++) {
+    if (ids.sourceIds[i] !== source) {
+      sourceHash = hashOfNames(source = ids.sourceIds[i]!);
+    }
+    const hash = keys.starts[i]! < keys.ends[i]!
+      ? crc32cIn(view, keys.starts[i]!, keys.ends[i]!)
+      : sourceHash + ids.partitions[i]!;
+    shares[(hash >>> 0) % partitions]!.push(i);
+  }
+  return shares;
+}
+
+function allOf(count: number): number[] {
+  const indexes = new Array<number>(count);
+  for (let i = 0; i < count; i++) indexes[i] = i;
+  return indexes;
+}
+
+/** The id of the source stage, for the id of the stage that writes or reads its buffer. */
+export function bufferedSource(stageId: string): string {
+  return stageId.slice(0, stageId.lastIndexOf("."));
+}

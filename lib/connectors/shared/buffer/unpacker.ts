@@ -1,0 +1,108 @@
+/** Turns the messages of one read into records of the buffer's reader. It makes no object for a record. */
+import { FieldReader } from "../../../../proto/field_reader.ts";
+import type { RecordId } from "../../../../proto/messages/common.ts";
+import { crc32cIn } from "../../../base/crc32c.ts";
+import type { BatchBuilder } from "../../../core/records/batch_builder.ts";
+import { BatchView } from "../../../core/records/batch_view.ts";
+import type { BufferOptions } from "../contract/definition.ts";
+import { bufferRepeatKeys } from "./limits.ts";
+import { idTag, recordTag } from "./messages.ts";
+import { RecentKeys } from "./recent_keys.ts";
+
+/** The fields of a Record. The reader gives a record a new id and a new ingestion time. */
+const typeTag = 0x12;
+const keyTag = 0x1a;
+const payloadTag = 0x22;
+const metadataTag = 0x2a;
+const eventTimeTag = 0x32;
+const cellsTag = 0xa2;
+/** RecordId.idempotency_key */
+const idempotencyKeyTag = 0x22;
+
+export class Unpacker {
+  readonly #recent: RecentKeys;
+  readonly #addsIds: boolean;
+
+  constructor({ partitions, id_metadata: addsIds }: BufferOptions) {
+    this.#recent = new RecentKeys(bufferRepeatKeys / partitions);
+    this.#addsIds = addsIds;
+  }
+
+  /**
+   * Adds the records of a sound message from index `from` on, without repeats, and returns their indexes.
+   * The buffer has stored the message at `atMs`.
+   */
+  addNew(
+    batch: BatchBuilder,
+    message: Uint8Array,
+    from: number,
+    atMs: number,
+  ): number[] {
+    const reader = new FieldReader(message), indexes: number[] = [];
+    const withIds = this.#addsIds ? new BatchView(message) : undefined;
+    for (let i = 0; reader.next(recordTag); i++) {
+      if (!this.#append(batch, reader, i < from, atMs)) continue;
+      indexes.push(i);
+      if (withIds) batch.add({ metadata: idMetadata(withIds.id(i)) });
+      else batch.end();
+    }
+    return indexes;
+  }
+
+  /** Reads one record, and appends its parts unless it is settled or a repeat. */
+  #append(
+    batch: BatchBuilder,
+    reader: FieldReader,
+    isSettled: boolean,
+    atMs: number,
+  ): boolean {
+    const { view, valueEnd: end } = reader, { fields } = batch;
+    const fieldsBefore = fields.length;
+    let once = 0, onceEnd = 0;
+    let key = 0, keyEnd = 0;
+    let payload = 0, payloadEnd = 0;
+    while (reader.pos < end) {
+      const start = reader.pos;
+      const tag = reader.field();
+      if (tag === idTag) {
+        for (const idEnd = reader.valueEnd; reader.pos < idEnd;) {
+          const inner = reader.field();
+          if (inner === idempotencyKeyTag) {
+            ({ pos: once, valueEnd: onceEnd } = reader);
+          }
+          reader.skipValue(inner);
+        }
+        continue;
+      }
+      if (tag === keyTag) ({ pos: key, valueEnd: keyEnd } = reader);
+      if (tag === payloadTag) ({ pos: payload, valueEnd: payloadEnd } = reader);
+      reader.skipValue(tag);
+      if (isCopied(tag)) fields.range(view, start, reader.pos);
+    }
+    const checksum = crc32cIn(view, payload, payloadEnd) | 0;
+    // Settled records are remembered too, because their repeats can follow.
+    if (
+      this.#recent.isRepeat(view, once, onceEnd, checksum, atMs) || isSettled
+    ) {
+      fields.length = fieldsBefore;
+      return false;
+    }
+    batch.idempotencyKey.range(view, once, onceEnd);
+    batch.key.range(view, key, keyEnd);
+    batch.payload.range(view, payload, payloadEnd);
+    return true;
+  }
+}
+
+function isCopied(tag: number): boolean {
+  return tag === typeTag || tag === metadataTag || tag === eventTimeTag ||
+    tag === cellsTag;
+}
+
+function idMetadata(id: RecordId): Record<string, string> {
+  return {
+    "conveyor.source_id": id.sourceId,
+    "conveyor.partition": `${id.partition}`,
+    "conveyor.sequence": `${id.sequenceNumber}`,
+  };
+}

@@ -1,0 +1,45 @@
+/** Decides whether a path stays inside the folders of `--connector-dirs`, and off the router's own files, with all its links followed. */
+import { isAbsolute, relative, sep } from "node:path";
+import { realPath } from "../../../base/real_path.ts";
+import type { StageContext } from "../contract/contract.ts";
+import { routerFilesWith } from "./router_files.ts";
+
+/** A path leads to something that a connector must not open. */
+export class WrongPath extends Error {}
+
+export function isInside(folder: string, path: string): boolean {
+  const way = relative(realPath(folder), realPath(path));
+  return way.split(sep)[0] !== ".." && !isAbsolute(way);
+}
+
+/** The paths that a stage may use. */
+export type PathLimits = Pick<StageContext, "dirs" | "privatePaths">;
+
+export const routerFileReason =
+  "it holds a router's state, tokens or keys; use another path";
+
+/** Gives a test for paths without links. Make a new one for each use, because a renewed key can lie elsewhere. */
+export function routerFileTest(
+  { privatePaths = [] }: Pick<PathLimits, "privatePaths">,
+): (real: string) => boolean {
+  return routerFilesWith(privatePaths.map((each) => realPath(each)));
+}
+
+/** Returns the path to open. Links can appear at any time, so a driver asks before each use. */
+export function grantedPath(
+  path: string,
+  limits: PathLimits,
+): string {
+  const { dirs } = limits, real = realPath(path);
+  // `quote` would cut a long path, whose end names the folder.
+  const whole = JSON.stringify(real);
+  if (routerFileTest(limits)(real)) {
+    throw new WrongPath(`connectors may not use ${whole}: ${routerFileReason}`);
+  }
+  if (dirs === undefined) return path;
+  if (dirs.some((folder) => isInside(folder, real))) return real;
+  throw new WrongPath(
+    `a link leads to ${whole}, which connectors may not use; ` +
+      "remove the link, or add the folder to --connector-dirs",
+  );
+}

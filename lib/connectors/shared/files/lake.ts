@@ -1,0 +1,207 @@
+/**
+ * What a source of files or objects knows of the data set in its folders: the columns in their names, the
+ * leftovers of its writers, and the logs of tables. Paths have `/` between their names.
+ */
+import { crc32 } from "node:zlib";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
+import { advised, ofSource } from "../../../base/problem.ts";
+import { DeltaLog, type ListLog } from "./delta_log.ts";
+import {
+  type FolderColumns,
+  FolderTypes,
+  isPair,
+  type Pairs,
+  pairsOf,
+} from "./folder_columns.ts";
+import type { LakeOptions } from "./format_options.ts";
+import {
+  listsChanges,
+  lockFile,
+  logFolders,
+  tableKindOf,
+} from "../formats/lake_names.ts";
+import { lakeTablesMax } from "./limits.ts";
+
+/** The files and folders that one listing has left out. */
+export class Leftovers {
+  count = 0;
+  first: string | undefined;
+  /** The first file that changes or deletes rows of other files. */
+  changes: string | undefined;
+  /** The kind of each table, by the start of its paths. */
+  readonly tables = new Map<string, string>();
+
+  add(path: string): void {
+    this.count++;
+    this.first ??= path;
+    this.noteTable(path);
+  }
+
+  /** Notes a table if this path leads to its log or to its changes. */
+  noteTable(path: string): void {
+    const names = path.split("/");
+    const at = names.findIndex((name, n) => tableKindOf(name, names[n - 1]));
+    if (at < 0 && listsChanges(names.at(-1)!)) this.changes ??= path;
+    if (at < 0 || this.tables.size > lakeTablesMax) return;
+    const kind = tableKindOf(names[at]!, names[at - 1])!;
+    const root = names.slice(0, kind === "Iceberg" ? at - 1 : at);
+    this.tables.set(root.map((name) => `${name}/`).join(""), kind);
+  }
+}
+
+export class Lake {
+  readonly #options: LakeOptions;
+  readonly #log: Log | undefined;
+  readonly #types = new FolderTypes();
+  /** The number of names that the user has written out. */
+  readonly #written: number;
+  /** The places of logs whose table the base lies inside. The listing does not show them. */
+  readonly logsAbove: readonly string[];
+  #lastFolder = "";
+  #loggedCount = 0;
+  #changes: string | undefined;
+  /** The first table of the last listing for which there was no room. */
+  #surplus: string | undefined;
+  /** By the start of their paths. Only a table of Delta Lake has a log that the source can read. */
+  readonly #tables = new Map<string, { kind: string; log?: DeltaLog }>();
+
+  /**
+   * `base` is the start of all paths that the user has written out. Only the pairs at its end are columns,
+   * so a folder above the data set is none.
+   */
+  constructor(base: string, options: LakeOptions, log?: Log) {
+    this.#options = options;
+    this.#log = log;
+    const names = base.split("/").slice(0, -1), depth = depthOf(names);
+    this.#written = names.length + Number(!/(^|\/)$/.test(base));
+    const roots = [
+      ...depth < names.length ? [depth] : [],
+      ...names[depth - 1] === "data" ? [depth - 1] : [],
+    ];
+    this.logsAbove = options.all_files
+      ? []
+      : roots.flatMap((end) =>
+        logFolders.map((name) => [...names.slice(0, end), name].join("/"))
+      );
+  }
+
+  /** Takes a file of a listing. */
+  see(path: string): void {
+    const folder = path.slice(0, path.lastIndexOf("/") + 1);
+    if (folder === this.#lastFolder) return;
+    this.#lastFolder = folder;
+    this.#types.add(this.#pairsOf(path));
+  }
+
+  columnsOf(path: string): FolderColumns | undefined {
+    const pairs = this.#pairsOf(path);
+    const isOptional = this.#options.folder_columns === undefined;
+    return pairs.size > 0
+      ? this.#types.columnsOf(pairs, isOptional)
+      : undefined;
+  }
+
+  /** Differs for files whose folders give other values. Zero for a file without such folders. */
+  partitionOf(path: string): number {
+    const pairs = this.#pairsOf(path);
+    return pairs.size > 0 ? crc32(JSON.stringify([...pairs])) : 0;
+  }
+
+  /** True if the log of a table says that this file is no part of it. */
+  isRemoved(path: string): boolean {
+    if (this.#tables.size === 0) return false;
+    let end = 0;
+    do {
+      const log = this.#tables.get(path.slice(0, end))?.log;
+      if (log?.lacks(path.slice(end))) return true;
+    } while ((end = path.indexOf("/", end) + 1) > 0);
+    return false;
+  }
+
+  /** Reads the logs. It comes before a listing, so that each file of a log is in that listing. */
+  async refresh(list: ListLog): Promise<void> {
+    for (const { log } of this.#tables.values()) await log?.refresh(list);
+  }
+
+  /** Takes the tables that a listing has found. Returns true if `refresh` and another listing must follow. */
+  adopt({ tables }: Leftovers): boolean {
+    let hasNewLog = false;
+    for (const [root, kind] of tables) {
+      if (this.#tables.has(root) || this.#tables.size >= lakeTablesMax) {
+        continue;
+      }
+      const isDelta = kind === "Delta Lake";
+      this.#tables.set(root, {
+        kind,
+        ...isDelta && { log: new DeltaLog(root) },
+      });
+      hasNewLog ||= isDelta;
+    }
+    return hasNewLog;
+  }
+
+  /** Throws if the files of the last listing do not give the rows of their tables. Call it before the first row. */
+  requireRows(): void {
+    if (this.#surplus !== undefined) {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `The source follows the logs of at most ${lakeTablesMax} tables, so the records of ${
+          quote(this.#surplus)
+        } can have deleted rows. Divide the tables between several sources`,
+      );
+    }
+    const fault = this.#fault;
+    if (fault === undefined) return;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      advised(
+        `${fault}. So its files can have deleted rows and old values. Export the table with its own engine, and read the export`,
+        [ofSource(
+          "To read them anyway, match only the data files, and set",
+          "all_files",
+          true,
+        )],
+      ),
+    );
+  }
+
+  get #fault(): string | undefined {
+    for (const [root, { kind, log }] of this.#tables) {
+      const obstacle = log ? log.obstacle : "the source cannot read its log";
+      if (obstacle) {
+        return `${quote(root || "./")} is a table of ${kind}, and ${obstacle}`;
+      }
+    }
+    return this.#changes &&
+      `The source cannot apply the changes in ${
+        quote(this.#changes)
+      } to their table`;
+  }
+
+  /** A job that keeps running adds leftovers all the time, so a count is logged only if it has doubled. */
+  report({ count, first, changes, tables }: Leftovers): void {
+    this.#surplus = this.#tables.size < lakeTablesMax
+      ? undefined
+      : tables.keys().find((root) => !this.#tables.has(root));
+    this.#changes = changes;
+    if (count > 2 * this.#loggedCount) {
+      const what = lockFile.test(first!.replace(/.*\//s, ""))
+        ? "Lock files of open spreadsheets"
+        : "Markers and leftovers of jobs";
+      this.#log?.warn(`${what} are left out`, { count, first });
+      this.#loggedCount = count;
+    }
+  }
+
+  #pairsOf(path: string): Pairs {
+    const isOff = this.#options.folder_columns === false || !path.includes("=");
+    const folders = isOff ? [] : path.split("/").slice(0, -1);
+    return pairsOf(folders.slice(depthOf(folders.slice(0, this.#written))));
+  }
+}
+
+/** The number of folders before the pairs at the end. */
+function depthOf(folders: readonly string[]): number {
+  return folders.findLastIndex((each) => !isPair(each)) + 1;
+}

@@ -1,0 +1,134 @@
+/**
+ * The tables whose changes a mirror skips, while the others go on. A wait ends only with a new copy. From time
+ * to time the source is asked for the table's notice, at which the engine tries the table again.
+ */
+import { messageOf } from "../../../base/errors.ts";
+import { pause } from "../../../base/pause.ts";
+import type { StageContext } from "../contract/contract.ts";
+import type { SourceTable } from "../../../core/records/table_change.ts";
+import { type StoredWait, waitsName } from "./copy_report.ts";
+import { idOf } from "./migrations/descriptions.ts";
+import { tableLabel } from "./stops.ts";
+
+/** The first pause and the longest one before a mirror tries a table again that waits. */
+const mirrorRetryFirstMs = 1_000;
+const mirrorRetryMsMax = 30_000;
+
+export class Waits {
+  readonly #stage: StageContext;
+  readonly #closing = new AbortController();
+  #all = new Map<string, StoredWait>();
+  #hasEnded = false;
+  /** True if a wait was added since the source was last asked. */
+  #isNew = false;
+  #asking: Promise<void> | undefined;
+
+  constructor(stage: StageContext) {
+    this.#stage = stage;
+  }
+
+  get isEmpty(): boolean {
+    return this.#all.size === 0;
+  }
+
+  get(id: string): StoredWait | undefined {
+    return this.#all.get(id);
+  }
+
+  async load(): Promise<void> {
+    if (!this.#stage.memory) return;
+    const stored = await this.#stored();
+    this.#all = new Map(stored.map((wait) => [idOf(wait), wait]));
+    if (!this.isEmpty) this.#asking ??= this.#keepAsking();
+  }
+
+  /** Without a reason, the table waits only for its copy. */
+  async add(
+    table: SourceTable,
+    position: string,
+    reason?: string,
+  ): Promise<void> {
+    const { id, schema, name, origin } = table;
+    const waitsFor = reason ? `a fix: ${reason}` : "its copy";
+    if (reason && this.get(idOf(table))?.waitsFor !== waitsFor) {
+      this.#stage.log.error(
+        `Table ${tableLabel(table)} waits, and the others go on: ${reason}`,
+      );
+    }
+    const wait = {
+      id,
+      schema,
+      name,
+      origin,
+      position,
+      waitsFor,
+      isBlocked: Boolean(reason),
+    };
+    this.#all.set(idOf(table), wait);
+    await this.#save();
+    this.#isNew = true;
+    this.#asking ??= this.#keepAsking();
+  }
+
+  /** The copy of the table is announced. It also ends the wait of a table that had its name. */
+  end({ id, schema, name }: SourceTable): void {
+    for (const [key, wait] of this.#all) {
+      if (
+        !(id && wait.id === id) &&
+        (wait.schema !== schema || wait.name !== name)
+      ) continue;
+      this.#all.delete(key);
+      this.#hasEnded = true;
+    }
+  }
+
+  /** The target has what was written so far. */
+  async keep(): Promise<void> {
+    if (this.#hasEnded) await this.#save();
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#asking;
+  }
+
+  async #stored(): Promise<readonly StoredWait[]> {
+    return JSON.parse(await this.#stage.memory?.load(waitsName) ?? "[]");
+  }
+
+  async #save(): Promise<void> {
+    this.#hasEnded = false;
+    await this.#stage.memory?.save(
+      waitsName,
+      JSON.stringify([...this.#all.values()]),
+    );
+  }
+
+  /** Ends when the source has none of the tables. Another router may have ended the waits. */
+  async #keepAsking(): Promise<void> {
+    const { signal } = this.#closing, { feed, log } = this.#stage;
+    for (
+      let waitMs = mirrorRetryFirstMs, isOpen = true;
+      isOpen || this.#isNew;
+    ) {
+      await pause(waitMs, signal);
+      if (signal.aborted) return;
+      waitMs = Math.min(2 * waitMs, mirrorRetryMsMax);
+      this.#isNew = false;
+      try {
+        const asked: string[] = [];
+        for (const table of await this.#stored()) {
+          asked.push(
+            ...await feed?.recopy({ tables: [], table, keys: [] }) ?? [],
+          );
+        }
+        isOpen = asked.length > 0;
+      } catch (error) {
+        log.debug("Cannot ask the source for a table", {
+          reason: messageOf(error),
+        });
+      }
+    }
+    this.#asking = undefined;
+  }
+}

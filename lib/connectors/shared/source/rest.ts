@@ -1,0 +1,33 @@
+/** The rest of a busy source between two batches, in which records collect. `Pace` decides its length. */
+import { systemClock } from "../../../base/clock.ts";
+import { systemScheduler } from "../../../base/scheduler.ts";
+import { threadCrowd } from "./crowd.ts";
+import { collectMs } from "./limits.ts";
+import { Pace } from "./pace.ts";
+
+export class Rest {
+  readonly #pace: Pace = new Pace(collectMs, threadCrowd, this);
+  #endMs = -Infinity;
+  #wake: (() => void) | undefined;
+
+  /** Notes a batch that has left nothing behind. The time until the pipeline takes it counts as rest. */
+  begin(messages: number): void {
+    const nowMs = systemClock.monotonicMs();
+    this.#endMs = nowMs + this.#pace.restMsAfter(messages, nowMs);
+  }
+
+  /** Resolves when the rest is over. */
+  async over(): Promise<void> {
+    const leftMs = this.#endMs - systemClock.monotonicMs();
+    if (leftMs < 1) return;
+    const cancel = systemScheduler.after(Math.ceil(leftMs), () => this.end());
+    await new Promise<void>((resolve) => this.#wake = resolve);
+    cancel();
+  }
+
+  /** Ends the rest now, as when a batch is full or the read stops. */
+  end(): void {
+    this.#endMs = -Infinity;
+    this.#wake?.();
+  }
+}

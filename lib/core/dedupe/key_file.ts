@@ -1,0 +1,152 @@
+/**
+ * Keeps the keys of one dedupe stage in a file. New entries are appended, and the file is written again when
+ * half of it is outdated. Nothing is flushed to the disk, and nothing has a checksum: a lost or damaged entry
+ * only lets a duplicate pass. For the same reason, the stage goes on if the file fails.
+ */
+import { dirname } from "node:path";
+import type { Clock } from "../../base/clock.ts";
+import { messageOf } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { nextTurn } from "../../base/pause.ts";
+import {
+  privateFileMode,
+  privateFolderMode,
+} from "../cluster/store/private_files.ts";
+import type { KeyMemory } from "../flow/ports.ts";
+import { dedupeChunkKeys } from "../limits.ts";
+import { mergedKeys } from "./key_merge.ts";
+import { entryBytes, type KeyLimits, KeyTable } from "./key_table.ts";
+
+/** Pause after a file of keys has failed. The stage then writes the whole file. */
+export const dedupeFileRetryMs = 60_000;
+
+export class KeyFile implements KeyMemory {
+  /** A merge replaces it. */
+  table: KeyTable;
+  readonly #path: string;
+  readonly #clock: Clock;
+  /** Undefined if the whole file must be written. */
+  #file: Deno.FsFile | undefined;
+  /** Number of entries in the file. */
+  #stored = 0;
+  /** No write is tried before this time. */
+  #retryAtMs = -Infinity;
+
+  /** Reads the file, if it exists. */
+  constructor(path: string, limits: KeyLimits, clock: Clock) {
+    this.table = new KeyTable(limits);
+    this.#path = path;
+    this.#clock = clock;
+    try {
+      this.#read();
+    } catch (error) {
+      if (!(error instanceof Deno.errors.NotFound)) this.#failed("read", error);
+    }
+  }
+
+  save(added: number): void {
+    if (this.#clock.monotonicMs() < this.#retryAtMs) return;
+    const { count } = this.table;
+    try {
+      this.#stored += Math.min(added, count);
+      if (this.#file && this.#stored <= 2 * count + dedupeChunkKeys) {
+        this.#write(added);
+      } else this.#replace();
+    } catch (error) {
+      this.#failed("write", error);
+    }
+  }
+
+  /** Adds the entries of another router, even if `parts` fails after some. One merge can run at a time. */
+  async merge(parts: AsyncIterable<Uint8Array>): Promise<void> {
+    const others: Uint8Array[] = [];
+    let isChanged = false;
+    try {
+      for await (const part of parts) {
+        const found = this.table.reconcile(part, this.#clock.nowMs());
+        if (found.unknown.length > 0) others.push(found.unknown);
+        isChanged ||= found.isChanged;
+        await nextTurn();
+      }
+    } finally {
+      if (others.length > 0) await this.#add(others);
+      if (others.length > 0 || isChanged) {
+        this.#closeFile();
+        this.save(0);
+      }
+    }
+  }
+
+  /** Later keys are kept in memory only. Idempotent. */
+  close(): void {
+    this.#retryAtMs = Infinity;
+    this.#closeFile();
+  }
+
+  async #add(others: readonly Uint8Array[]): Promise<void> {
+    const steps = mergedKeys(this.table, others, () => this.#clock.nowMs());
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) await nextTurn();
+    const { limits } = this.table;
+    this.table = Object.assign(step.value, { limits });
+    if (this.table.evicted === 0) return;
+    log.warn(
+      "Dedupe stage has no room for the keys of all routers, and forgets the oldest early: raise max_keys",
+      { path: this.#path, room: limits.keysMax },
+    );
+  }
+
+  #read(): void {
+    const file = Deno.openSync(this.#path, { read: true, write: true });
+    this.#file = file;
+    const chunk = new Uint8Array(dedupeChunkKeys * entryBytes);
+    for (;;) {
+      file.seekSync(this.#stored * entryBytes, Deno.SeekMode.Start);
+      const length = file.readSync(chunk) ?? 0;
+      if (length < entryBytes) break;
+      this.table.load(chunk.subarray(0, length), this.#clock.nowMs());
+      this.#stored += Math.floor(length / entryBytes);
+    }
+    // The next entry replaces an entry that a crash has cut off.
+    file.seekSync(this.#stored * entryBytes, Deno.SeekMode.Start);
+  }
+
+  #replace(): void {
+    const draft = `${this.#path}.new`;
+    this.#closeFile();
+    Deno.mkdirSync(dirname(draft), {
+      recursive: true,
+      mode: privateFolderMode,
+    });
+    this.#file = Deno.openSync(draft, {
+      write: true,
+      create: true,
+      truncate: true,
+      mode: privateFileMode,
+    });
+    this.#write(this.#stored = this.table.count);
+    Deno.renameSync(draft, this.#path);
+  }
+
+  #write(count: number): void {
+    for (const bytes of this.table.latest(count)) {
+      for (let at = 0; at < bytes.length;) {
+        at += this.#file!.writeSync(bytes.subarray(at));
+      }
+    }
+  }
+
+  #failed(action: "read" | "write", error: unknown): void {
+    this.#closeFile();
+    this.#retryAtMs = this.#clock.monotonicMs() + dedupeFileRetryMs;
+    log.warn(
+      `Cannot ${action} the keys of a dedupe stage: duplicates may pass after a restart`,
+      { path: this.#path, reason: messageOf(error) },
+    );
+  }
+
+  #closeFile(): void {
+    this.#file?.close();
+    this.#file = undefined;
+  }
+}

@@ -1,0 +1,458 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Tracks records until they are acknowledged. A record has one branch for each place where it, or an output made of
+ * it, is in flight. When the last branch is settled, the record and all its copies are settled. Records are stored in
+ * columns, so that a record needs no allocation. A slot is the index of a record.
+ */
+import { grown } from "../../../../proto/record_ids.ts";
+import { slotsAtFirst } from "../../limits.ts";
+import { invariant } from "../../../base/invariant.ts";
+import type { CompiledStage } from "../../topology/types.ts";
+import type { Budget, SourceAccount } from "./budget.ts";
+import type { Fence } from "./fence.ts";
+import {
+  type BatchSender,
+  type InboundBatch,
+  Outcome,
+} from "./inbound_batch.ts";
+import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
+import { type Giver, Receipts } from "./receipts.ts";
+import { Rejection } from "./rejection.ts";
+import { WatchedRecords, type Watcher } from "./watched_records.ts";
+import type { RecordBuffer } from "../record_buffer.ts";
+import type { IdTest } from "../traces/sighting.ts";
+
+/** The batch and place in which a record arrived. */
+export interface Origin {
+  readonly batch: InboundBatch;
+  readonly place: number;
+  readonly window: PartitionWindow | undefined;
+}
+
+/** The records of a sink's call, by position. */
+interface WrittenBatch {
+  readonly slots: Uint32Array;
+  readonly indexes: Uint32Array;
+  buffer(position: number): RecordBuffer;
+}
+
+/** The marks of a record. A marked record takes the slow path when it ends. */
+const removedMark = 1;
+const watchedMark = 2;
+
+const noFences: readonly Fence[] = [];
+
+/** Slot 0 is never used. */
+export class AckTracker implements EntryOwner {
+  /** Partitions whose offset increased since the last commit. */
+  readonly raised: PartitionWindow[] = [];
+  /** Number of records that were settled. */
+  settled = 0;
+  /** Number of open batches of repairs. */
+  repairs = 0;
+  /** Number of open batches that are `rewound`. */
+  rewinds = 0;
+  readonly watched: WatchedRecords = new WatchedRecords();
+  readonly receipts: Receipts = new Receipts();
+  readonly #budget: Budget;
+  #branches: Uint32Array = new Uint32Array(slotsAtFirst);
+  #batchOf: Uint32Array = new Uint32Array(slotsAtFirst);
+  #placeOf: Uint32Array = new Uint32Array(slotsAtFirst);
+  #entryOf: Uint32Array = new Uint32Array(slotsAtFirst);
+  /** For each slot, the next copy of the same record. */
+  #copyOf: Uint32Array = new Uint32Array(slotsAtFirst);
+  #marks: Uint8Array = new Uint8Array(slotsAtFirst);
+  readonly #windowOf: (PartitionWindow | undefined)[] = [undefined];
+  /** Free slots, up to `#freeCount`. The last one is used next. */
+  #free: Uint32Array = new Uint32Array(slotsAtFirst);
+  #freeCount = 0;
+  readonly #batches: (InboundBatch | undefined)[] = [];
+  readonly #freeNumbers: number[] = [];
+  #queued: InboundBatch[] = [];
+  #opened = 0;
+  /** Number of open batches that have a fence. */
+  #fenced = 0;
+  /** Offsets that other routers committed while earlier records were in flight here. */
+  readonly #elsewhere: Map<PartitionWindow, bigint> = new Map();
+
+  constructor(budget: Budget) {
+    this.#budget = budget;
+    this.#addFree(1);
+  }
+
+  /** Number of records in flight, including copies. */
+  get open(): number {
+    return this.#branches.length - 1 - this.#freeCount;
+  }
+
+  /** The `order` of the next batch. */
+  get nextOrder(): number {
+    return this.#opened;
+  }
+
+  /** The sources of the open batches. This checks every record in them. */
+  get sourceIds(): ReadonlySet<string> {
+    const ids = new Set<string>();
+    for (const batch of this.#batches.filter((it) => it !== undefined)) {
+      for (let place = 0; place < batch.count; place++) {
+        ids.add(batch.ids.sourceIds[place]!);
+      }
+    }
+    return ids;
+  }
+
+  /** Adds a new batch. */
+  register(batch: InboundBatch): void {
+    batch.number = this.#freeNumbers.pop() ?? this.#batches.length;
+    batch.order = this.#opened++;
+    this.#batches[batch.number] = batch;
+    if (batch.sender.fence) this.#fenced++;
+    if (batch.sender.repair) this.repairs++;
+    if (batch.rewound) this.rewinds++;
+  }
+
+  /** The slot that `take` or `join` uses next. */
+  get nextSlot(): number {
+    return this.#free[this.#freeCount - 1]!;
+  }
+
+  /**
+   * Adds a record of `batch` with this number of branches. Returns its slot. `window` has just admitted the record.
+   * It is undefined if the record did not come from a source.
+   */
+  take(
+    batch: InboundBatch,
+    place: number,
+    window: PartitionWindow | undefined,
+    branches: number,
+  ): number {
+    const slot = this.#allocate(batch, place, window);
+    this.#branches[slot] = branches;
+    if (window !== undefined) this.#entryOf[slot] = window.entry;
+    return slot;
+  }
+
+  /** Where a record arrived. The window is undefined if the record did not come from a source. */
+  originOf(slot: number): Origin {
+    return {
+      batch: this.#batches[this.#batchOf[slot]!]!,
+      place: this.#placeOf[slot]!,
+      window: this.#windowOf[slot],
+    };
+  }
+
+  /** As `InboundBatch.checksumAt`. */
+  checksumOf(slot: number): number {
+    return this.#batches[this.#batchOf[slot]!]!.checksumAt(
+      this.#placeOf[slot]!,
+    );
+  }
+
+  /** The account for all that stages make of a record in flight. */
+  accountOf(slot: number): SourceAccount {
+    return this.#windowOf[slot]?.account ??
+      this.#batches[this.#batchOf[slot]!]!.account!;
+  }
+
+  rewoundOf(slot: number): InboundBatch["rewound"] {
+    return this.#batches[this.#batchOf[slot]!]!.rewound;
+  }
+
+  senderOf(slot: number): BatchSender {
+    return this.#batches[this.#batchOf[slot]!]!.sender;
+  }
+
+  /** The slots of the records that arrived with a certain id. This checks every record in flight. */
+  slotsOf(isIt: IdTest): ReadonlySet<number> {
+    const slots = new Set<number>();
+    for (let slot = 1; slot < this.#branches.length; slot++) {
+      if (this.#branches[slot] === 0) continue;
+      const { batch, place } = this.originOf(slot);
+      if (isIt(batch.ids, place)) slots.add(slot);
+    }
+    return slots;
+  }
+
+  /** Adds a copy of the record in the slot `first`. */
+  join(first: number, batch: InboundBatch, place: number): void {
+    const slot = this.#allocate(batch, place, this.#windowOf[first]);
+    this.#copyOf[slot] = this.#copyOf[first]!;
+    this.#copyOf[first] = slot;
+  }
+
+  /** Sets the outcome of a record that has no slot. */
+  answer(
+    batch: InboundBatch,
+    place: number,
+    outcome: Outcome,
+    reason: Rejection = Rejection.None,
+  ): void {
+    batch.answer(place, outcome, reason);
+    this.queueAcks(batch);
+  }
+
+  addBranches(slot: number, branches: number): void {
+    this.#branches[slot]! += branches;
+  }
+
+  isInFlight(slot: number): boolean {
+    return this.#branches[slot]! > 0;
+  }
+
+  hasOneBranch(slot: number): boolean {
+    return this.#branches[slot] === 1;
+  }
+
+  /** Notes that a sink has confirmed the records in these positions. Call this before they are settled. */
+  confirm(giver: Giver, records: WrittenBatch, positions: Uint32Array): void {
+    const { slots, indexes } = records;
+    let write: ReturnType<Receipts["writerOf"]> | undefined;
+    for (let n = 0, last = -1; n < positions.length; n++) {
+      const position = positions[n]!, slot = slots[position]!;
+      if (this.#branches[slot] === 1) continue;
+      if (this.#batchOf[slot] !== last) {
+        last = this.#batchOf[slot]!;
+        write = this.receipts.writerOf(this.#batches[last]!, giver);
+      }
+      const buffer = records.buffer(position), i = indexes[position]!;
+      write!(this.#placeOf[slot]!, buffer.partOf(i), buffer.lineageOf(i));
+    }
+  }
+
+  /** Tells `watcher` the outcome of a record. */
+  watch(slot: number, watcher: Watcher): void {
+    this.#marks[slot]! |= watchedMark;
+    this.watched.add(slot, watcher);
+  }
+
+  /** One branch of a record waits at each of these dedupe stages. Tells its watchers if it has no other branch. */
+  waitsAt(slot: number, stages: readonly CompiledStage[]): void {
+    if (this.#branches[slot] !== stages.length) return;
+    this.watched.waitsAt(slot, stages, !(this.#marks[slot]! & removedMark));
+  }
+
+  /** Settles one branch of a record. */
+  settle(slot: number): void {
+    const left = --this.#branches[slot]!;
+    if (left === 0) this.#finish(slot);
+    else if (left < 0) invariant(false, `record ${slot} is settled twice`);
+  }
+
+  /** Settles one branch of each record. Each offset is raised once, not for every record. */
+  settleAll(slots: Uint32Array): void {
+    const due: PartitionWindow[] = [];
+    for (let n = 0; n < slots.length;) {
+      const end = this.#finishRun(slots, n, due);
+      if (end > n) n = end;
+      else this.settle(slots[n++]!);
+    }
+    for (const window of due) if (window.advance()) this.raised.push(window);
+  }
+
+  /** Ends a branch without an outcome, as its pipeline is given up. The record is then rejected. */
+  abandon(slot: number): void {
+    this.#marks[slot]! |= removedMark;
+    this.settle(slot);
+  }
+
+  /** The fences of the records in these positions of `slots`. */
+  fencesOf(slots: Uint32Array, positions: Uint32Array): readonly Fence[] {
+    if (this.#fenced === 0) return noFences;
+    const fences = new Set<Fence>();
+    for (let n = 0, last = -1; n < positions.length; n++) {
+      const number = this.#batchOf[slots[positions[n]!]!]!;
+      if (number === last) continue;
+      const { fence } = this.#batches[last = number]!.sender;
+      if (fence) fences.add(fence);
+    }
+    return [...fences];
+  }
+
+  /** The slots of the records whose fence has closed. They are rejected when their last branch ends. */
+  withdrawn(): ReadonlySet<number> {
+    const isClosed = this.#batches.map((each) => each?.sender.fence?.isClosed);
+    const slots = new Set<number>(), windows = new Set<PartitionWindow>();
+    for (let slot = 1; slot < this.#branches.length; slot++) {
+      if (this.#branches[slot] === 0 || !isClosed[this.#batchOf[slot]!]) {
+        continue;
+      }
+      this.#marks[slot]! |= removedMark;
+      slots.add(slot);
+      const window = this.#windowOf[slot];
+      if (window) windows.add(window);
+    }
+    // If the partition comes back, a settled record must follow the withdrawn ones again.
+    for (const window of windows) window.resumeAt((window.offset ?? -1n) + 1n);
+    return slots;
+  }
+
+  /** Notes that another router committed this offset. Records up to it may be in flight here. */
+  committedElsewhere(window: PartitionWindow, offset: bigint): void {
+    if (!window.inFlight().next().done) this.#elsewhere.set(window, offset);
+  }
+
+  /**
+   * Slots of records that another router has settled and whose acks no source here waits for. If a source waits for
+   * an ack, it may not have sent the record to the other router. This checks every record in flight, but only after
+   * another router has committed a later offset.
+   */
+  settledElsewhere(): ReadonlySet<number> {
+    const slots = new Set<number>();
+    if (this.#elsewhere.size === 0) return slots;
+    const windows = new Set<PartitionWindow>();
+    for (let slot = 1; slot < this.#windowOf.length; slot++) {
+      const window = this.#windowOf[slot];
+      const offset = window && this.#elsewhere.get(window);
+      if (offset === undefined) continue;
+      const { batch, place } = this.originOf(slot);
+      if (batch.ids.sequence(place) > offset) continue;
+      windows.add(window!);
+      if (!this.#isAwaited(slot)) slots.add(slot);
+    }
+    for (const window of this.#elsewhere.keys()) {
+      if (!windows.has(window)) this.#elsewhere.delete(window);
+    }
+    return slots;
+  }
+
+  /** True if a source waits for the ack of the record or a copy of it. */
+  #isAwaited(slot: number): boolean {
+    for (let next = slot; next !== 0; next = this.#copyOf[next]!) {
+      if (!this.originOf(next).batch.sender.closed) return true;
+    }
+    return false;
+  }
+
+  /** Called by a window when the entry of a record has moved. */
+  entryMoved(slot: number, entry: number): void {
+    this.#entryOf[slot] = entry;
+  }
+
+  /** Schedules a message to the sender of the batch, even if there are no acks. */
+  queueAcks(batch: InboundBatch): void {
+    if (batch.isQueued) return;
+    batch.isQueued = true;
+    this.#queued.push(batch);
+  }
+
+  /** Sends all acks since the last call. */
+  sendAcks(): void {
+    this.watched.catchUp();
+    if (this.#queued.length === 0) return;
+    const queued = this.#queued;
+    this.#queued = [];
+    for (const batch of queued) {
+      // Sending acks can add new ones. These are sent by the next call.
+      batch.isQueued = false;
+      batch.sender.onAcked(batch);
+      batch.freshCount = 0;
+      if (batch.open > 0) continue;
+      this.#batches[batch.number] = undefined;
+      if (batch.sender.fence) this.#fenced--;
+      if (batch.sender.repair) this.repairs--;
+      if (batch.rewound) this.rewinds--;
+      this.#freeNumbers.push(batch.number);
+      this.receipts.forget(batch);
+      batch.close();
+    }
+  }
+
+  #allocate(
+    batch: InboundBatch,
+    place: number,
+    window: PartitionWindow | undefined,
+  ): number {
+    const slot = this.nextSlot;
+    if (--this.#freeCount === 0) this.#grow();
+    this.#batchOf[slot] = batch.number;
+    this.#placeOf[slot] = place;
+    this.#windowOf[slot] = window;
+    return slot;
+  }
+
+  /**
+   * A faster `#finish` for records from the index `from` on, while they have the same batch and
+   * source, one branch, no copy and no mark. Returns the index of the first other record. Adds
+   * the windows that must advance to `due`.
+   */
+  #finishRun(slots: Uint32Array, from: number, due: PartitionWindow[]): number {
+    const first = slots[from]!;
+    const account = this.#windowOf[first]?.account;
+    if (account === undefined) return from;
+    const number = this.#batchOf[first]!;
+    const batch = this.#batches[number]!;
+    let n = from;
+    for (; n < slots.length; n++) {
+      const slot = slots[n]!;
+      const window = this.#windowOf[slot];
+      if (
+        this.#branches[slot] !== 1 || this.#batchOf[slot] !== number ||
+        window?.account !== account || this.#copyOf[slot] !== 0 ||
+        this.#marks[slot] !== 0
+      ) break;
+      this.#branches[slot] = 0;
+      if (window.markSettled(this.#entryOf[slot]!)) due.push(window);
+      batch.answer(this.#placeOf[slot]!, Outcome.Accepted, Rejection.None);
+      this.#release(slot);
+    }
+    this.settled += n - from;
+    this.#budget.removeRecords(account, n - from);
+    if (n > from) this.queueAcks(batch);
+    return n;
+  }
+
+  #release(slot: number): void {
+    this.#windowOf[slot] = undefined;
+    this.#free[this.#freeCount++] = slot;
+  }
+
+  #finish(slot: number): void {
+    const marks = this.#marks[slot]!;
+    const removed = (marks & removedMark) !== 0;
+    if (marks & watchedMark) this.watched.ended(slot, !removed);
+    const window = this.#windowOf[slot];
+    if (window !== undefined) {
+      const entry = this.#entryOf[slot]!;
+      const raised = removed ? window.reject(entry) : window.settle(entry);
+      if (raised) this.raised.push(window);
+    }
+    this.#marks[slot] = 0;
+    const outcome = removed ? Outcome.Rejected : Outcome.Accepted;
+    const reason = removed ? Rejection.PipelineRemoved : Rejection.None;
+    if (!removed) this.settled++;
+    for (let next = slot; next !== 0;) {
+      const batch = this.#batches[this.#batchOf[next]!]!;
+      batch.answer(this.#placeOf[next]!, outcome, reason);
+      this.queueAcks(batch);
+      if (window !== undefined) this.#budget.removeRecords(window.account, 1);
+      const copy = this.#copyOf[next]!;
+      this.#copyOf[next] = 0;
+      this.#release(next);
+      next = copy;
+    }
+  }
+
+  /** Frees all slots from `first` on. Lower slots are used first. */
+  #addFree(first: number): void {
+    for (let slot = this.#branches.length - 1; slot >= first; slot--) {
+      this.#free[this.#freeCount++] = slot;
+    }
+  }
+
+  /** Adds slots when the last free one is taken. */
+  #grow(): void {
+    const first = this.#branches.length;
+    const capacity = first * 2;
+    this.#branches = grown(this.#branches, capacity);
+    this.#batchOf = grown(this.#batchOf, capacity);
+    this.#placeOf = grown(this.#placeOf, capacity);
+    this.#entryOf = grown(this.#entryOf, capacity);
+    this.#copyOf = grown(this.#copyOf, capacity);
+    this.#free = new Uint32Array(capacity);
+    const marks = new Uint8Array(capacity);
+    marks.set(this.#marks);
+    this.#marks = marks;
+    this.#addFree(first);
+    invariant(capacity < 2 ** 31, "too many records are in flight");
+  }
+}

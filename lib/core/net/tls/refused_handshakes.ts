@@ -1,0 +1,59 @@
+/**
+ * Logs why TLS handshakes of a server fail. grpc-js 1.14.7 reports none of them.
+ *
+ * The runtime itself must refuse a bad client certificate, although it tells the client no reason.
+ * If the server kept the connection to send one, the client would get a session ticket, and Deno
+ * 2.9.6 does not check the certificate of a resumed session.
+ */
+import type { Socket } from "node:net";
+import { plainClient } from "../../../base/address_forms.ts";
+import { TLSSocket } from "node:tls";
+import { systemCodeOf } from "../../../base/platform.ts";
+import { RareWarnings } from "../rare_warnings.ts";
+import type { grpc } from "../runtime/grpc.ts";
+import { onListener } from "../runtime/listeners.ts";
+import { clientCertificateFault } from "./certificate_fault.ts";
+import { reasonAtServer } from "./refusal_reasons.ts";
+
+/** Facts about a client, saved early because a refused socket no longer has them. */
+interface Client {
+  readonly address: string | undefined;
+  fault?: string | undefined;
+}
+
+/** Must be called before `server` listens. */
+export function logRefusedHandshakes(server: grpc.Server): void {
+  const warnings = new RareWarnings();
+  const clients = new WeakMap<TLSSocket, Client>();
+  const onConnection = (plain: Socket): void => {
+    const socket = tlsSocketOf(plain);
+    if (socket === undefined) return;
+    const client: Client = { address: plain.remoteAddress };
+    clients.set(socket, client);
+    socket.prependOnceListener("secure", () => {
+      client.fault = clientCertificateFault(() =>
+        socket.getPeerCertificate().raw
+      );
+    });
+  };
+  const onRefused = (error: Error, socket: TLSSocket): void => {
+    const { address = "unknown", fault } = clients.get(socket) ?? {};
+    const code = String(socket.authorizationError ?? systemCodeOf(error));
+    const reason = fault ?? reasonAtServer(code, error.message);
+    if (reason === undefined) return;
+    warnings.warn("TLS handshake failed", {
+      client: plainClient(address),
+      reason,
+    });
+  };
+  onListener(server, (listener) =>
+    listener.on("connection", onConnection)
+      .prependListener("tlsClientError", onRefused));
+}
+
+/** node:tls has no event for a socket before its handshake. The socket owns the handle by then. */
+function tlsSocketOf(plain: Socket): TLSSocket | undefined {
+  const handle = Reflect.get(plain, "_handle") ?? {};
+  return Object.getOwnPropertySymbols(handle).map((key) => handle[key])
+    .find((owner) => owner instanceof TLSSocket);
+}

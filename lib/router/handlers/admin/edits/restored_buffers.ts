@@ -1,0 +1,52 @@
+/** A restore replaces the buffers of the pipelines that it keeps, so the rules of an edit hold for it too. */
+import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
+import type { HostedLifecycle } from "../../../hosting/stages/hosted_lifecycle.ts";
+import type { PipelinesView } from "../../../../core/cluster/state/pipelines.ts";
+import type { Plan } from "../../../../pipelines/plan/plan.ts";
+import { shownId } from "../../../../pipelines/plan/shown_ids.ts";
+import { hostedPlans } from "../../../../pipelines/plan/stored_plan.ts";
+
+export class RestoredBuffers {
+  readonly #hosted: HostedLifecycle;
+  readonly #edits: readonly { readonly before: Plan; readonly plan: Plan }[];
+
+  constructor(
+    hosted: HostedLifecycle,
+    present: PipelinesView,
+    restored: readonly Plan[],
+  ) {
+    const byId = new Map(restored.map((plan) => [plan.config.id, plan]));
+    this.#hosted = hosted;
+    this.#edits = hostedPlans(present.list()).flatMap((before) => {
+      const plan = byId.get(before.config.id);
+      // Nobody could drain a buffer that this version cannot read.
+      return plan && before.reading.bufferFaults.none ? { before, plan } : [];
+    });
+  }
+
+  /** Throws FailedPrecondition if the restore could leave records in a buffer. */
+  async require(snapshotId: string): Promise<void> {
+    const reasons: string[] = [];
+    for (const { before, plan } of this.#edits) {
+      const name = quote(shownId(before.config));
+      for (const fault of await this.#hosted.bufferFaults(before, plan)) {
+        reasons.push(`The buffer of pipeline ${name} ${fault.description}`);
+      }
+    }
+    if (reasons.length === 0) return;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      [`Cannot restore snapshot ${quote(snapshotId)}`, ...reasons].join(". "),
+    );
+  }
+
+  /** Removes the files of the buffers that the restore has given up. Returns a warning for each one that stays. */
+  async removeFiles(): Promise<readonly string[]> {
+    const warnings = await Promise.all(
+      this.#edits.map(({ before, plan }) =>
+        this.#hosted.removeBuffer(plan, before)
+      ),
+    );
+    return warnings.flat();
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * The folder `dedupe` of a data directory, with one file of keys for each stage. All versions of a stage share
+ * its file. A pipeline that is deleted and created again starts without keys.
+ */
+import { hash } from "node:crypto";
+import type { Pipeline } from "../../../../proto/messages/state.ts";
+import { systemClock } from "../../../base/clock.ts";
+import { messageOf } from "../../../base/errors.ts";
+import { log } from "../../../base/log.ts";
+import { dedupeStagesIn } from "../../../core/cluster/state/pipeline_outline.ts";
+import type { PipelinesView } from "../../../core/cluster/state/pipelines.ts";
+import { KeyFile } from "../../../core/dedupe/key_file.ts";
+import type { KeyLimits } from "../../../core/dedupe/key_table.ts";
+import type { KeyPort } from "../../../core/flow/ports.ts";
+import { dedupeKeysMax } from "../../../core/limits.ts";
+
+const namePattern = /^[\da-f]{32}\.keys(\.new)?$/;
+
+export class DedupeFiles implements KeyPort {
+  readonly #folder: string;
+  readonly #state: { readonly pipelines: PipelinesView };
+  readonly #routers: () => number;
+  /** By name. A file is opened when its stage gets the first record, or when routers exchange keys. */
+  readonly #files: Map<string, KeyFile | undefined> = new Map();
+
+  /** `routers` returns the number of members. */
+  constructor(
+    dataDir: string,
+    state: { readonly pipelines: PipelinesView },
+    routers: () => number,
+  ) {
+    this.#routers = routers;
+    this.#folder = `${dataDir}/dedupe`;
+    this.#state = state;
+    unlessMissing(this.#folder, () => {
+      for (const { name } of Deno.readDirSync(this.#folder)) {
+        if (namePattern.test(name)) this.#files.set(name, undefined);
+      }
+    });
+  }
+
+  /** The stage gets the keys of all routers, so it has room for `max_keys` of each. */
+  memoryOf(pipelineId: string, stageId: string, each: KeyLimits): KeyFile {
+    const { createdAtMs = 0 } = this.#state.pipelines.get(pipelineId) ?? {};
+    const name = nameOf(pipelineId, createdAtMs, stageId);
+    const keysMax = Math.min(each.keysMax * this.#routers(), dedupeKeysMax);
+    const limits = { withinMs: each.withinMs, keysMax };
+    const file = this.#files.get(name) ??
+      new KeyFile(`${this.#folder}/${name}`, limits, systemClock);
+    file.table.limits = limits;
+    this.#files.set(name, file);
+    return file;
+  }
+
+  get isEmpty(): boolean {
+    return this.#files.size === 0;
+  }
+
+  /** Removes the files of stages that no longer exist. */
+  prune(): void {
+    if (this.#files.size === 0) return;
+    const used = this.#state.pipelines.index(fileNames);
+    for (const [name, file] of this.#files) {
+      if (used.count(name) > 0) continue;
+      file?.close();
+      this.#files.delete(name);
+      const path = `${this.#folder}/${name}`;
+      unlessMissing(path, () => Deno.removeSync(path));
+    }
+  }
+
+  close(): void {
+    for (const file of this.#files.values()) file?.close();
+  }
+}
+
+function fileNames({ pipelineId, createdAtMs, config }: Pipeline): string[] {
+  return dedupeStagesIn(config)
+    .map((stageId) => nameOf(pipelineId, createdAtMs, stageId));
+}
+
+function nameOf(...parts: [string, createdAtMs: number, string]): string {
+  return `${hash("sha256", JSON.stringify(parts)).slice(0, 32)}.keys`;
+}
+
+function unlessMissing(path: string, work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return;
+    log.warn("Cannot remove old keys of dedupe stages", {
+      path,
+      reason: messageOf(error),
+    });
+  }
+}

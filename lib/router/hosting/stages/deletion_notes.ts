@@ -1,0 +1,54 @@
+/**
+ * The file of a buffer goes after its pipeline. If the router is killed in between, a later pipeline with that id
+ * would deliver the discarded records. So a note with the configuration lies on the disk during the deletion.
+ *
+ * A file without a pipeline proves no deletion: it can wait for the restore of a backup.
+ */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { configCodec } from "../../../../proto/shared_codecs.ts";
+import { storedConfig } from "../../../core/cluster/state/pipeline_outline.ts";
+import { privateFileMode } from "../../../core/cluster/store/private_files.ts";
+import { Plan } from "../../../pipelines/plan/plan.ts";
+
+export interface DeletionNote extends Disposable {
+  /** Undefined if a kill has cut the note short. The deletion had not begun then. */
+  readonly plan: Plan | undefined;
+}
+
+const folderName = "buffer-marks";
+const ending = ".deleting";
+
+export function noteDeletion(dataDir: string, plan: Plan): DeletionNote {
+  const path = join(dataDir, folderName, crypto.randomUUID() + ending);
+  try {
+    const bytes = configCodec.encode(plan.config);
+    Deno.writeFileSync(path, bytes, { mode: privateFileMode });
+  } catch {
+    // Ignored: no buffer has run without the folder, and a deletion must work on a full disk.
+  }
+  return noteAt(path, plan);
+}
+
+/** The notes that a killed router has left. */
+export function leftNotes(dataDir: string): readonly DeletionNote[] {
+  const folder = join(dataDir, folderName);
+  return namesIn(folder).filter((name) => name.endsWith(ending)).map((name) => {
+    const path = join(folder, name);
+    const config = storedConfig(Deno.readFileSync(path));
+    return noteAt(path, config && new Plan(config));
+  });
+}
+
+function namesIn(folder: string): readonly string[] {
+  try {
+    return Array.from(Deno.readDirSync(folder), ({ name }) => name);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return [];
+    throw error;
+  }
+}
+
+function noteAt(path: string, plan: Plan | undefined): DeletionNote {
+  return { plan, [Symbol.dispose]: () => rmSync(path, { force: true }) };
+}

@@ -1,0 +1,70 @@
+import { assertEquals } from "@std/assert";
+import { bufferRepeatMs } from "../../../../../lib/connectors/shared/buffer/limits.ts";
+import { RecentKeys } from "../../../../../lib/connectors/shared/buffer/recent_keys.ts";
+import { crc32c } from "../../../../../lib/base/crc32c.ts";
+import { constant } from "../../../../../lib/core/records/byte_writer.ts";
+
+const startMs = 1e12;
+
+function repeatsIn(keysMax: number) {
+  const recent = new RecentKeys(keysMax);
+  return (key: string, checksum = -7, atMs = startMs) => {
+    const view = constant(`..${key}..`);
+    return recent.isRepeat(view, 2, view.byteLength - 2, checksum, atMs);
+  };
+}
+
+Deno.test("RecentKeys knows each key of two generations, and no other one", () => {
+  const isRepeat = repeatsIn(1_000);
+  const keys = Array.from({ length: 4_500 }, (_, n) => `key ${n}`);
+  assertEquals(keys.filter((key) => isRepeat(key)), []);
+  assertEquals(keys.slice(3_000).filter((key) => !isRepeat(key)), []);
+  assertEquals(keys.slice(2_900, 3_000).filter((key) => isRepeat(key)), []);
+});
+
+Deno.test("RecentKeys takes a known key with another payload for a new record", () => {
+  const isRepeat = repeatsIn(1_000);
+  assertEquals([1, 2, 2, 1].map((checksum) => isRepeat("a", checksum)), [
+    false,
+    false,
+    true,
+    false,
+  ]);
+});
+
+Deno.test("RecentKeys tells keys with equal hashes apart", () => {
+  const seen = new Map<number, string>(), isRepeat = repeatsIn(1_000);
+  for (let n = 1;; n++) {
+    const key = `${Math.imul(n, 0x9e37_79b1)} ${n}`.padEnd(20);
+    const hash = crc32c(new TextEncoder().encode(key)), twin = seen.get(hash);
+    seen.set(hash, key);
+    if (twin === undefined) continue;
+    const keys = ["~".repeat(30), twin, key];
+    return assertEquals(keys.filter((each) => isRepeat(each)), []);
+  }
+});
+
+Deno.test("RecentKeys finds a repeat at each place in ascending keys, also across two generations", () => {
+  const keys = Array.from(
+    { length: 38 },
+    (_, n) => `${"k".repeat(n % 3 + 5)}${90 + n}`,
+  )
+    .sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
+  for (let sent = 1; sent < keys.length; sent++) {
+    for (let from = 0; from < sent; from++) {
+      const isRepeat = repeatsIn(20);
+      const arrivals = [...keys.slice(0, sent), ...keys.slice(from), ...keys];
+      assertEquals(arrivals.filter((key) => !isRepeat(key)), keys);
+    }
+  }
+});
+
+Deno.test("RecentKeys forgets a key after two periods", () => {
+  const isRepeat = repeatsIn(1_000);
+  const after = (periods: number) => startMs + periods * (bufferRepeatMs + 1);
+  assertEquals([0, 1, 2].map((n) => isRepeat("a", 1, after(n))), [
+    false,
+    true,
+    false,
+  ]);
+});

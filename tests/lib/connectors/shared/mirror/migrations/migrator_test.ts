@@ -1,0 +1,213 @@
+/** Migrations through the writer of a mirror, on a target that only writes down what arrives. */
+import { assertEquals, assertRejects } from "@std/assert";
+import type {
+  Recopy,
+  Writer,
+} from "../../../../../../lib/connectors/shared/contract/contract.ts";
+import { RowReader } from "../../../../../../lib/connectors/shared/mirror/changes/rows.ts";
+import { TableWait } from "../../../../../../lib/connectors/shared/mirror/stops.ts";
+import type { MirrorTarget } from "../../../../../../lib/connectors/shared/mirror/target.ts";
+import { mirrorWriter } from "../../../../../../lib/connectors/shared/mirror/writer.ts";
+import type { Record } from "../../../../../../proto/messages/common.ts";
+import { Changes } from "../../../../../connectors/mirror/changes.ts";
+import { batchOf } from "../../../../../fixtures/drivers/batches.ts";
+import { stageOf } from "../../../../../fixtures/drivers/direct_stage.ts";
+
+class Trial implements AsyncDisposable {
+  readonly texts = new Map<string, string>();
+  /** What the target does in place of a line. */
+  readonly answers = new Map<string, Error | "copy">();
+  isDirect = true;
+  readonly #changes = new Changes("");
+  readonly #lines: string[] = [];
+  #writer: Writer | undefined;
+
+  /** `columns` has a word for each id, and `-` for a dropped column. */
+  notice(
+    id: string,
+    name: string,
+    columns: string,
+    hasCopy = true,
+  ): Partial<Record> {
+    const changes = this.#changes, words = columns.split(" ");
+    changes.table = {
+      ...{ ...changes.table, id, name },
+      columns: words.flatMap((word) =>
+        word === "-" ? [] : [[word, "text"] as const]
+      ),
+    };
+    const details = words.flatMap((word, n) =>
+      word === "-" ? [] : { id: `${n}` }
+    );
+    return changes.announce({ details, hasCopy });
+  }
+
+  /** A change of the table of the last notice. */
+  row(): Partial<Record> {
+    return this.#changes.put({ id: 1 });
+  }
+
+  /** Each batch gets a new writer, as on another router. */
+  async write(...records: Partial<Record>[]): Promise<string> {
+    await this.#writer?.close?.();
+    this.#lines.length = 0;
+    const stage = {
+      ...stageOf("shop"),
+      memory: {
+        load: (name: string) => Promise.resolve(this.texts.get(name)),
+        save: (name: string, text: string) =>
+          Promise.resolve(void this.texts.set(name, text)),
+      },
+      feed: {
+        typeRules: () => Promise.resolve(new Map()),
+        isDirect: () => Promise.resolve(this.isDirect),
+        recopy: ({ table }: Recopy) =>
+          this.#note(`ask ${table!.name}`).then(() => []),
+      },
+    };
+    this.#writer = mirrorWriter(
+      { mirror: true, replace_rows: false },
+      stage,
+      () => this.#target(),
+    );
+    const call = {
+      signal: new AbortController().signal,
+      timeoutMs: 5_000,
+      deadlineMs: Infinity,
+    };
+    await this.#writer.write(batchOf(records), call);
+    return this.#lines.join(", ");
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#writer?.close?.();
+  }
+
+  #note(line: string): Promise<"copy" | undefined> {
+    const answer = this.answers.get(line);
+    if (answer instanceof Error) return Promise.reject(answer);
+    this.#lines.push(line);
+    return Promise.resolve(answer);
+  }
+
+  #target(): MirrorTarget {
+    const nothing = () => Promise.resolve();
+    return {
+      ...{
+        serverName: "",
+        sharedWayOut: "",
+        labelOf: () => "",
+        check: nothing,
+        close: nothing,
+      },
+      write: (_, apply) => apply().then(() => void this.#note("commit")),
+      migrate: async ({ table }, step) =>
+        await this.#note(
+          `${step.kind} ${
+            step.kind === "rename table" ? `${step.from.name.slice(0, 5)}>` : ""
+          }${table.name}`,
+        ) ?? "done",
+      find: ({ name }) =>
+        Promise.resolve({
+          ...{
+            isStale: false,
+            isOwn: true,
+            otherOwner: undefined,
+            sweep: nothing,
+          },
+          ...{ foreignRows: () => undefined, loss: () => undefined },
+          fit: () => this.#note(`fit ${name}`),
+          open: ({ batch, table }) => ({
+            ...{ truncate: nothing, addField: nothing, flush: nothing },
+            reader: new RowReader(batch, table),
+            add: () => this.#note(`row ${name}`).then(nothing),
+          }),
+        }),
+    };
+  }
+}
+
+Deno.test("Migrator commits before the steps, repeats only the last one, and skips older repeats", async () => {
+  await using trial = new Trial();
+  const old = [trial.notice("1", "a", "id x"), trial.row()];
+  const next = [trial.notice("1", "b", "id y z"), trial.row()];
+  trial.answers.set("add column b", new Error("Crash"));
+  await assertRejects(() => trial.write(...old, ...next), Error, "Crash");
+  trial.answers.clear();
+  assertEquals(
+    await trial.write(...old, trial.notice("1", "c", "id y z"), trial.row()),
+    "commit, add column b, rename table b>c, fit c, row c, commit",
+  );
+});
+
+Deno.test("Migrator asks for a copy if the target wants one, or a function must see a new column", async () => {
+  await using trial = new Trial();
+  await trial.write(trial.notice("1", "a", "id"));
+  trial.isDirect = false;
+  assertEquals(
+    await trial.write(trial.notice("1", "a", "id x")),
+    "add column a, ask a, fit a, commit",
+  );
+  trial.answers.set("rename column a", "copy");
+  assertEquals(
+    await trial.write(trial.notice("1", "a", "id y")),
+    "rename column a, ask a, fit a, commit",
+  );
+  assertEquals(
+    await trial.write(trial.notice("1", "a", "id z", false)),
+    "rename column a, fit a, commit",
+  );
+});
+
+Deno.test("Migrator swaps the names of tables, and lets a new table take over a copy", async () => {
+  await using trial = new Trial();
+  await trial.write(
+    trial.notice("1", "a", "id x"),
+    trial.notice("2", "b", "id"),
+  );
+  assertEquals(
+    await trial.write(
+      trial.notice("1", "b", "id x"),
+      trial.notice("2", "a", "id"),
+    ),
+    "rename table a>b, fit b, commit, rename table b_old>a, fit a, commit",
+  );
+  assertEquals(
+    await trial.write(trial.notice("3", "b", "id - x y", false)),
+    "add column b, fit b, commit",
+  );
+  assertEquals(
+    await trial.write(trial.notice("1", "c", "id x"), trial.row()),
+    "fit c, ask c, commit",
+    "the first table has lost its copy, so its rows wait for a new one",
+  );
+});
+
+Deno.test("a mirror skips a table that waits, until its notice passes and its copy is announced", async () => {
+  await using trial = new Trial();
+  await trial.write(trial.notice("1", "a", "id"), trial.notice("2", "b", "id"));
+  const batch = (hasCopy = true) => [
+    ...[trial.notice("1", "a", "id x", hasCopy), trial.row()],
+    ...[trial.notice("2", "b", "id"), trial.row()],
+  ];
+  const wait = new TableWait(
+    { schema: "public", name: "a" },
+    "it is locked. Unlock it",
+  );
+  trial.answers.set("add column a", wait);
+  assertEquals(await trial.write(...batch()), "fit b, row b, commit");
+  assertEquals(
+    JSON.parse(trial.texts.get("waits")!)[0].waitsFor,
+    "a fix: it is locked. Unlock it",
+  );
+  trial.answers.clear();
+  assertEquals(
+    await trial.write(...batch()),
+    "add column a, fit a, ask a, fit b, row b, commit",
+  );
+  assertEquals(
+    await trial.write(...batch(false)),
+    "fit a, row a, fit b, row b, commit",
+  );
+  assertEquals(trial.texts.get("waits"), "[]");
+});
