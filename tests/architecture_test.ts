@@ -7,11 +7,25 @@ import manifest from "../deno.json" with { type: "json" };
 import { builtins } from "../lib/connectors/connectors.ts";
 import { namesOf } from "../lib/connectors/shared/contract/definition.ts";
 import { losesRecord } from "./fixtures/manual/limits_page.ts";
+import { matching } from "../lib/pack/package_files.ts";
 import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
 
+/** The folders of `lib/`, from the top down. */
+const folders = [
+  "pack",
+  "cli",
+  "sidecar",
+  "router",
+  "pipelines",
+  "connectors",
+  "functions",
+  "sdk",
+  "core",
+  "base",
+];
 /**
  * The layers, from the top down. A file may import from its own layer and from those below, types
- * included. It belongs to the first folder that it is in. The files of the exports are above all but the first.
+ * included. It belongs to the first folder that it is in. The exports outside `lib/` are above all but the first.
  */
 const layers: readonly string[] = [
   "lib/pack/",
@@ -51,10 +65,21 @@ const layers: readonly string[] = [
   "lib/base/",
 ];
 const layerPatterns = layers.map((folder) => new RegExp(`^${folder}`));
-const entries = Object.values(manifest.exports).map((path) => path.slice(2));
+const paths = sources.map(({ path }) => path);
+const entries = Object.values(manifest.exports).map((path) => path.slice(2))
+  .filter((path) => !path.startsWith("lib/"));
 /** All files in these folders are pure. Other pure files say so in their first line. */
-const pureFolders =
-  /^lib\/(connectors\/shared\/column_types|pipelines\/plan|core\/(records|topology|cluster\/(raft|registry|state)|net\/http2\/(hpack|protocol)))\//;
+const pureFolders = [
+  "lib/connectors/shared/column_types/",
+  "lib/core/cluster/raft/",
+  "lib/core/cluster/registry/",
+  "lib/core/cluster/state/",
+  "lib/core/net/http2/hpack/",
+  "lib/core/net/http2/protocol/",
+  "lib/core/records/",
+  "lib/core/topology/",
+  "lib/pipelines/plan/",
+];
 const pureLine = "// Pure";
 /** A plan also calls the definitions of connectors. They have no test of their own each, so they do not count as pure. */
 const definitions =
@@ -80,6 +105,17 @@ const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
   ["lib/core/cluster/store/", /node:sqlite/],
   ["lib/connectors/shared/formats/encoding.ts", /SQLite/],
   ["lib/core/traces/", /otlp/i],
+];
+/** Node.js runs these files too, beside those of `clients/`. */
+const portableFiles = [
+  "lib/cli/commands/copy/copy.ts",
+  "lib/cli/commands/copy/copy_result.ts",
+  "lib/cli/commands/once/run_once.ts",
+  "lib/cli/process/deno_launcher.ts",
+  "lib/cli/render.ts",
+  "lib/pipelines/apply/admin_client.ts",
+  "lib/pipelines/files/files.ts",
+  "lib/sdk/mod.ts",
 ];
 const reExporters = [
   "mod.ts",
@@ -111,7 +147,8 @@ function isGenerated(path: string): boolean {
 }
 
 function isPure({ path, text }: Source): boolean {
-  return pureFolders.test(path) || text.startsWith(pureLine);
+  return pureFolders.some((folder) => path.startsWith(folder)) ||
+    text.startsWith(pureLine);
 }
 
 /** Without comments and blank lines. A generator method begins with a star too. */
@@ -142,13 +179,54 @@ Deno.test("architecture every file has a layer, and imports nothing from above",
   );
 });
 
+Deno.test("architecture lib/ has ten folders, and none imports from one above it", () => {
+  assertEquals(
+    Array.from(Deno.readDirSync(new URL("lib", root)), ({ name }) => name)
+      .sort(),
+    folders.toSorted(),
+  );
+  const rankOf = (path: string): number =>
+    folders.findIndex((name) => path.startsWith(`lib/${name}/`));
+  assertEquals(
+    faults(({ path, imports }) =>
+      imports.filter(({ target }) =>
+        target.startsWith("lib/") && rankOf(target) < rankOf(path)
+      ).map(({ target }) => `imports ${target}`)
+    ),
+    [],
+  );
+});
+
+Deno.test("architecture base, core, sdk and the clients import no connector", () => {
+  const connectors = new Set(matching(paths, /^lib\/connectors\//));
+  const below = new Set(
+    [/^lib\/base\//, /^lib\/core\//, /^lib\/sdk\//, /^clients\//]
+      .flatMap((folder) => matching(paths, folder)),
+  );
+  assertEquals(
+    faults(({ path, imports }) =>
+      imports.filter(({ target }) => below.has(path) && connectors.has(target))
+        .map(({ target }) => `imports ${target}`)
+    ),
+    [],
+  );
+});
+
+Deno.test("architecture each rule names files that exist, so that it cannot pass for ever after a move", () => {
+  const used = new Set(paths.map(layerOf));
+  assertEquals(layers.filter((_, index) => !used.has(index)), []);
+  const named = [...pureFolders, ...portableFiles, ...reExporters];
+  assertEquals(named.filter((path) => !isThere(new URL(path, root))), []);
+  matching(paths, connectorCode);
+});
+
 Deno.test("architecture the picture in the manual has the layers in their order", () => {
   const pictured = readText("docs/contributors/source-tree.md").matchAll(
     /^│ (\S+)/gm,
   );
-  const folders = layers.map((layer) => /^\w+\/(\w+\/)?/.exec(layer)![0]);
+  const tops = layers.map((layer) => /^\w+\/(\w+\/)?/.exec(layer)![0]);
   assertEquals(Array.from(pictured, ([, folder]) => folder), [
-    ...new Set(folders),
+    ...new Set(tops),
   ]);
 });
 
@@ -289,14 +367,11 @@ Deno.test("architecture pure files call only pure files, lib/base/ and proto/", 
 
 Deno.test("architecture clients, ctl and the kit reach Deno through one file, so they run under Node.js", () => {
   const door = "lib/base/platform.ts";
-  const portable = new Set(
-    sources.map(({ path }) => path).filter((path) =>
-      /^(clients\/\w+|clients\/ctl\/\w+|lib\/pipelines\/(apply\/admin_client|files\/files)|lib\/cli\/(render|commands\/(once\/run_once|copy\/copy(_result)?)|process\/deno_launcher)|lib\/sdk\/mod)\.ts$/
-        .test(
-          path,
-        )
-    ),
-  );
+  const portable = new Set([
+    ...matching(paths, /^clients\/\w+\.ts$/),
+    ...matching(paths, /^clients\/ctl\/\w+\.ts$/),
+    ...portableFiles,
+  ]);
   // Code that needs Deno is loaded with `import()`, which this walk does not follow.
   for (const path of portable) {
     const imports = sources.find((source) => source.path === path)?.imports;

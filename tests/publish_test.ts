@@ -13,6 +13,8 @@ import packageJson from "../package.json" with { type: "json" };
 import { testOrSkip } from "./fixtures/process/test_or_skip.ts";
 
 const root = new URL("../", import.meta.url);
+/** The folder of the stand-ins for the packages of JSR, such as "/lib/base/offline/". */
+const standIns = `${posix.dirname(manifest.links[0]!).slice(".".length)}/`;
 
 interface Dependency {
   /** As in the source: "./errors.ts". */
@@ -55,7 +57,7 @@ async function modulesOf(
     (modules as Module[])
       .filter(({ specifier }) =>
         specifier.startsWith(root.href) &&
-        !specifier.includes("/lib/base/offline/")
+        !specifier.includes(standIns)
       )
       .map((module) => [module.specifier.slice(root.href.length), module]),
   );
@@ -178,7 +180,7 @@ testOrSkip(
       ([file]) => file.slice(stage!.length),
     );
     assert(files.includes("mod.ts"));
-    assert(!said.includes("/lib/base/offline/"), "a stand-in is uploaded");
+    assert(!said.includes(standIns), "a stand-in is uploaded");
     assertEquals(
       files.filter((file) => !file.startsWith("docs/") && !modules.has(file)),
       [],

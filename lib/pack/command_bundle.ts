@@ -13,6 +13,7 @@ import { builtins, common, libraries, licensesOf } from "./bundling.ts";
 import {
   checkout,
   lateModules,
+  matching,
   moduleUrl,
   program,
   sourceFiles,
@@ -63,14 +64,12 @@ export async function writeCommand(dist: string): Promise<void> {
 }
 
 /** The program, and all that it imports by a URL or through `lateImport`. */
-function entries(): Set<string> {
+export function entries(): Set<string> {
   return new Set([
     program,
     ...lateModules(),
     ...Object.keys(parts).map((name) => posix.join("lib/cli", `${name}.ts`)),
-    ...sourceFiles().filter((path) =>
-      /^lib\/connectors\/\w+\/definition\.ts$/.test(path)
-    ),
+    ...matching(sourceFiles(), /^lib\/connectors\/\w+\/definition\.ts$/),
   ]);
 }
 

@@ -31,6 +31,15 @@ export function filesAt(path: string): string[] {
     .flatMap(({ name }) => filesAt(`${path}/${name}`)).sort();
 }
 
+/** The paths that match. It throws if none does, because a package would silently lack them after a move. */
+export function matching(paths: readonly string[], pattern: RegExp): string[] {
+  const found = paths.filter((path) => pattern.test(path));
+  if (found.length > 0) return found;
+  throw new Error(
+    `Cannot find a module for ${pattern}: if its files have moved, correct the pattern`,
+  );
+}
+
 export function readSource(path: string): string {
   return Deno.readTextFileSync(resolve(checkout, path));
 }

@@ -16,22 +16,25 @@
 import { hash } from "node:crypto";
 import { posix } from "node:path";
 import { loadedBy } from "./module_graph.ts";
-import { clientEntry, readSource } from "./package_files.ts";
+import { clientEntry, matching, readSource } from "./package_files.ts";
 
 /** A package must compile this module too. */
 export const firstCopyModule = "lib/pack/first_copy.ts";
 
 /** These modules of the clients are shared, with all that they import. */
-const roots = /^lib\/(core\/records\/|base\/log\.ts)/;
+const roots = [/^lib\/core\/records\//, /^lib\/base\/log\.ts$/];
 const listed = /^export \{ (\w+(?:, \w+)*),? \};/gm;
 const declared =
   /^export (?=(?:class|const|var|(?:async )?function\*?) (\w+))/gm;
 
+export function sharedModules(): string[] {
+  const ofClients = loadedBy([clientEntry]);
+  return loadedBy(roots.flatMap((root) => matching(ofClients, root)));
+}
+
 /** Rewrites the shared modules among the compiler's output. */
 export function shareModules(files: Map<string, string>): void {
-  const modules = loadedBy(
-    loadedBy([clientEntry]).filter((path) => roots.test(path)),
-  );
+  const modules = sharedModules();
   const version = hash("sha1", modules.map(readSource).join(""));
   for (const module of modules) {
     const path = module.replace(/ts$/, "js");

@@ -11,6 +11,7 @@ import {
   allTestFiles,
   jobOfFile,
   testsOfConnector,
+  testsOfRouter,
   withCommands,
 } from "./test_files.ts";
 
@@ -119,4 +120,8 @@ Deno.test("a connector needs only its own servers", () => {
   const serversOf = (name: string) => neededServers(...testsOfConnector(name));
   assertEquals(serversOf("redis"), ["redis"]);
   assertEquals(serversOf("file"), []);
+});
+
+Deno.test("each layer of the router has tests, and they need no server", () => {
+  assertEquals(neededServers(...testsOfRouter()), []);
 });

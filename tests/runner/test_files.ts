@@ -2,6 +2,7 @@
 import { globSync } from "node:fs";
 import { thisSystem } from "../../lib/base/platform.ts";
 import { withSlashes } from "../../lib/base/systems.ts";
+import { matching } from "../../lib/pack/package_files.ts";
 import type { Job } from "./job_list.ts";
 import { type DenoRun, quoted } from "./run_job.ts";
 
@@ -39,11 +40,17 @@ export function testsOfConnector(name: string): string[] {
 
 /** The tests of the export `./router`: its layers, and whole routers between gRPC services. They need no driver and no server. */
 export function testsOfRouter(): string[] {
-  const layers = "router(?!/hosting|/once)|core|base(?!/offline)";
-  const own = new RegExp(
-    `^tests/((lib/(${layers})|proto|raft|http2|handover)/|integration/router(_|_alone_|_restart_)test)`,
-  );
-  return allTestFiles().filter((file) => own.test(file));
+  const files = allTestFiles();
+  return [
+    /^tests\/lib\/router\/(?!hosting\/|once\/)/,
+    /^tests\/lib\/core\//,
+    /^tests\/lib\/base\/(?!offline\/)/,
+    /^tests\/proto\//,
+    /^tests\/raft\//,
+    /^tests\/http2\//,
+    /^tests\/handover\//,
+    /^tests\/integration\/router(_alone|_restart)?_test/,
+  ].flatMap((pattern) => matching(files, pattern));
 }
 
 /** A job with its command. */

@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { posix } from "node:path";
 import { parts } from "../../../lib/cli/parts.ts";
 import { builtins, definitionOf } from "../../../lib/connectors/connectors.ts";
+import { matching } from "../../../lib/pack/package_files.ts";
 import { loadDefinition } from "../../../lib/router/hosting/worker/load_driver.ts";
 import { sources } from "../../fixtures/sources.ts";
 
@@ -26,7 +27,11 @@ const loadedBy = (...entries: string[]) => reachedBy(entries, false);
 /** The same, and the modules that Deno reads because a literal `import()` names them. */
 const readFor = (...entries: string[]) => reachedBy(entries, true);
 
+const everyModule = reachedBy([...byPath.keys()], true);
+
 function assertNone(paths: readonly string[], ...unwanted: RegExp[]): void {
+  // A pattern that no module has would pass for ever.
+  for (const pattern of unwanted) matching(everyModule, pattern);
   assertEquals(
     paths.filter((path) => unwanted.some((each) => each.test(path))),
     [],
@@ -54,10 +59,13 @@ Deno.test("once starts its Workers before Deno reads the contract, a connector o
 
 Deno.test("once runs its router without gRPC, protobufjs, the public services and the readers of a replay", () => {
   const entry = "lib/cli/commands/once/once_command.ts";
-  assertNone(loadedBy(entry), /^@grpc\/|^protobufjs/);
+  assertNone(loadedBy(entry), /^@grpc\//, /^protobufjs/);
   assertNone(
     readFor(entry),
-    /public_services|\/dashboard\/|\/backup\/|row_reader/,
+    /public_services/,
+    /\/dashboard\//,
+    /\/backup\//,
+    /row_reader/,
   );
 });
 
@@ -68,7 +76,9 @@ Deno.test("a router starts without protobufjs, YAML and dagre", () => {
       "lib/router/router_server.ts",
       "lib/router/dashboard/dashboard.ts",
     ),
-    /^protobufjs|^yaml$|dagre/,
+    /^protobufjs/,
+    /^yaml$/,
+    /dagre/,
   );
 });
 
@@ -99,11 +109,12 @@ Deno.test("each part of a command is listed by its own path, and ctl reads all a
 });
 
 Deno.test("the library loads the reader of pipeline files and the steps of once only for a call", () => {
-  assertEquals(
-    loadedBy("mod.ts").filter((path) =>
-      /^lib\/(cli\/(?!commands\/(once\/(run_once|typed_chain)|copy\/copy(_result)?\.))|pipelines\/(files|apply)\/(?!admin_client))|^yaml$|forms\/pipeline/
-        .test(path)
-    ),
-    [],
+  assertNone(
+    loadedBy("mod.ts"),
+    /^lib\/cli\/(?!commands\/(once\/(run_once|typed_chain)|copy\/copy(_result)?\.))/,
+    /^lib\/pipelines\/files\//,
+    /^lib\/pipelines\/apply\/(?!admin_client)/,
+    /^yaml$/,
+    /forms\/pipeline/,
   );
 });
