@@ -9,11 +9,16 @@ import { referencePages } from "./fixtures/manual/reference_pages.ts";
 
 const allPages = filesAt("docs").filter((path) => path.endsWith(".md"))
   .concat("README.md", "CHANGELOG.md");
+/** Each folder of `lib/` has one. */
+const readmes = Array.from(
+  Deno.readDirSync(`${checkout}/lib`),
+  ({ name }) => `lib/${name}/README.md`,
+);
 const generated = ["docs/reference/commands.md", "docs/reference/limits.md"];
 const pages = allPages.filter((path) => !generated.includes(path));
 
 Deno.test("each file and heading that the manual names exists", () => {
-  const missing = allPages.flatMap((page) => {
+  const missing = [...allPages, ...readmes].flatMap((page) => {
     const text = readSource(page);
     const paths = text.match(
       /(?<=`)(?:lib|proto|clients|tests|docs)\/[\w./-]*(?=`)/g,

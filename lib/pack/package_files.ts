@@ -11,9 +11,10 @@ export const program = "clients/ctl/conveyor.ts";
 /** The exports of `@conveyor/client`. */
 export const clientEntry = "lib/pack/client/mod.ts";
 
-/** The source files that users get. Stand-ins for JSR packages are not among them. */
+/** The source files that users get. Stand-ins for JSR packages and the READMEs of the folders are not among them. */
 export function sourceFiles(): string[] {
-  return ["mod.ts", "server.ts", "clients", "lib", "proto"].flatMap(filesAt);
+  return ["mod.ts", "server.ts", "clients", "lib", "proto"].flatMap(filesAt)
+    .filter((path) => !path.endsWith("/README.md"));
 }
 
 /** The files that users read. Their links lead to each other. */
