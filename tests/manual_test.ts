@@ -168,7 +168,7 @@ Deno.test("the page of recipes shows the pipeline of each recipe", () => {
 
 Deno.test("each recipe of the manual has a check", () => {
   // The checks import the modules of servers, so the quick suite reads them as text.
-  const folder = "tests/connectors/recipes";
+  const folder = "tests/integration/recipes";
   const files = readSource(`${folder}/recipes_test.ts`)
     .match(/(?<=from "\.\/)checks\/\w+\.ts/g)!;
   const checked = files.flatMap((file) =>

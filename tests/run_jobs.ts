@@ -8,13 +8,14 @@ import { printStatus, runSlice } from "./runner/long_run.ts";
 import { prepareRun } from "./runner/prepare_run.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
 import { gateOf, type Selection } from "./runner/selection.ts";
-import { type Runnable, withCommands } from "./runner/test_files.ts";
+import { jobsNamed, type Runnable, withCommands } from "./runner/test_files.ts";
 
 prepareRun();
 
 const usage = `Usage:
   .ci/run                     the gate
-  .ci/run NAME...             this job of ${listPath}, or else all with NAME in their name
+  .ci/run NAME...             this job of ${listPath}, or else all with NAME in their name,
+                              and all tests in a folder NAME
   .ci/run all                 the gate and the tier "all", but no job that has passed on this commit
   .ci/run long                the same, and the long jobs
   .ci/run benches             all benches, which need an idle machine
@@ -67,16 +68,12 @@ function partIn(text = "1/1"): Omit<Selection, "run"> {
 function chosenJobs(names: readonly string[]): Runnable[] {
   const jobs = withCommands(readJobs());
   if (names.length === 0) return gateOf(jobs);
-  const chosen = names.flatMap((name) => {
-    const exact = jobs.find((job) => job.name === name);
-    const named = exact
-      ? [exact]
-      : jobs.filter((job) => job.name.includes(name));
-    return named.length > 0
-      ? named
-      : refuse(`No job has "${name}" in its name`);
-  });
-  return [...new Set(chosen)];
+  for (const name of names) {
+    if (jobsNamed(jobs, [name]).length === 0) {
+      refuse(`No job has "${name}" in its name`);
+    }
+  }
+  return jobsNamed(jobs, names);
 }
 
 /** The last commit, and those back to `since`. */

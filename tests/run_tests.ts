@@ -2,7 +2,8 @@
  * Runs `deno task test [WHAT] [ARGS]`. WHAT is one of these, and ARGS go to `deno test`:
  *
  * - nothing for the quick suite
- * - `router` for the router without connectors, or the name of a connector
+ * - `router` for the router without connectors
+ * - the name of a feature or a connector, such as `dead_letters`, for its tests in all layers
  * - folders below `tests/`
  * - files, which `deno test` gets as they are
  *
@@ -24,7 +25,7 @@ import {
   denoTest,
   jobsFor,
   type Runnable,
-  testsOfConnector,
+  testsOfFeature,
   testsOfRouter,
   withCommands,
 } from "./runner/test_files.ts";
@@ -37,13 +38,13 @@ const isTestFolder = (path: string): boolean =>
   /^(\.\/)?tests\b/.test(path) &&
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** Empty if `word` names no folder, no connector and not the router. */
+/** Empty if `word` names no folder, no feature and not the router. */
 function filesOf(word: string): string[] {
   if (word === "router") return testsOfRouter();
   if (isTestFolder(word)) {
     return allTestFiles().filter((file) => file.startsWith(join(word, "/")));
   }
-  return /^\w+$/.test(word) ? testsOfConnector(word) : [];
+  return /^\w+$/.test(word) ? testsOfFeature(word) : [];
 }
 
 function runAll(chosen: readonly Runnable[]): Promise<number> {

@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [macos-latest, windows-latest]
-        task: [demo, test, test tests/integration/any_system_test.ts]
+        task: [demo, test, test tests/integration/pack/any_system_test.ts]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     defaults:

@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { assert, assertEquals } from "@std/assert";
 import { inTime } from "../../lib/base/pause.ts";
 import { print } from "../../lib/base/platform.ts";
-import { serversFolder } from "../connectors/servers/server_program.ts";
+import { serversFolder } from "../fixtures/servers/server_program.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
 import { columns, values } from "./big_table.ts";

@@ -4,8 +4,8 @@
  */
 import { parseArgs } from "node:util";
 import { print } from "../../lib/base/platform.ts";
-import { Moving } from "../connectors/cutover/moving.ts";
-import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { Moving } from "../integration/cutover/moving.ts";
+import { PostgresServer } from "../fixtures/servers/postgres.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 
 const { values: flags } = parseArgs({

@@ -5,8 +5,8 @@
  * a second, `--pipelines N` that share them, and `--seconds N`.
  */
 import { parseArgs } from "node:util";
-import { KafkaServer } from "../connectors/servers/kafka.ts";
-import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { KafkaServer } from "../fixtures/servers/kafka.ts";
+import { PostgresServer } from "../fixtures/servers/postgres.ts";
 import { countOf } from "./chosen.ts";
 import { lingerJob } from "./jobs/linger_job.ts";
 import { fileJob, idleJob, webhookJob } from "./jobs/local_jobs.ts";

@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { assertEquals } from "@std/assert";
 import { pause } from "../../lib/base/pause.ts";
 import { print } from "../../lib/base/platform.ts";
-import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { PostgresServer } from "../fixtures/servers/postgres.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { pssOf, rssMaxOf, treeOf } from "./process_usage.ts";
 

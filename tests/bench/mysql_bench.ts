@@ -10,7 +10,7 @@
  * | `transaction` | the peak memory with one transaction of 1 GB, while the sink is down and afterwards |
  */
 import { parseArgs } from "node:util";
-import { flavors } from "../connectors/servers/mysql.ts";
+import { flavors } from "../fixtures/servers/mysql.ts";
 import { changes } from "./mysql/changes.ts";
 import { copy, manyRows, transaction } from "./mysql/mirrors.ts";
 import { Orders } from "./mysql/orders.ts";

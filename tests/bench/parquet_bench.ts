@@ -7,7 +7,7 @@
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli";
 import { inTime } from "../../lib/base/pause.ts";
-import { peers } from "../connectors/servers/parquet_peers.ts";
+import { peers } from "../fixtures/servers/parquet_peers.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { amountOf, orders } from "./jobs/orders.ts";
 import { cpuMsOf, rssMaxOf } from "./process_usage.ts";

@@ -11,7 +11,7 @@
  * Each of the `--rounds` (1) starts four new clusters.
  */
 import { parseArgs } from "node:util";
-import { KafkaServer } from "../connectors/servers/kafka.ts";
+import { KafkaServer } from "../fixtures/servers/kafka.ts";
 import { compare, type Comparison, inTurn } from "./in_turn.ts";
 import { backlogRate, fillTopic, partitions } from "./scale/backlog.ts";
 import { measureWrites } from "./scale/writes.ts";

@@ -1,9 +1,9 @@
 /** Mirrors 300 small tables from PostgreSQL into a distant Kafka, and reads the topics back. */
 import { assert, assertEquals } from "@std/assert";
 import { print } from "../../lib/base/platform.ts";
-import { compacted, messagesOf } from "../connectors/mirror/kafka.ts";
-import { KafkaServer } from "../connectors/servers/kafka.ts";
-import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { compacted, messagesOf } from "../integration/mirror/kafka.ts";
+import { KafkaServer } from "../fixtures/servers/kafka.ts";
+import { PostgresServer } from "../fixtures/servers/postgres.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
 

@@ -1,7 +1,7 @@
 /** Two servers of PostgreSQL 18 behind links, for the benches that time whole runs beside the server's own tools. */
 import { assert, assertEquals } from "@std/assert";
 import postgres from "postgres";
-import { home18, PostgresServer } from "../connectors/servers/postgres.ts";
+import { home18, PostgresServer } from "../fixtures/servers/postgres.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { until } from "../fixtures/time/until.ts";
 

@@ -5,7 +5,7 @@
 import { cpSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
-import { postgresMissing } from "../connectors/servers/postgres.ts";
+import { postgresMissing } from "../fixtures/servers/postgres.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";

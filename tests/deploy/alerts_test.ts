@@ -1,7 +1,7 @@
 /** Asks promtool which of the shipped alerts fire, if the metrics take a given course for half an hour. */
 import { problemKinds } from "../../lib/core/monitoring/problems/kinds.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
-import { output } from "../connectors/servers/server_program.ts";
+import { output } from "../fixtures/servers/server_program.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";

@@ -8,7 +8,7 @@ import {
   parseTokensFile,
   tokenKey,
 } from "../../lib/core/net/access/tokens_file.ts";
-import { helmMissing } from "../connectors/servers/helm.ts";
+import { helmMissing } from "../fixtures/servers/helm.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { files } from "./deployment_files.ts";
 import {

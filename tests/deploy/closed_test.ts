@@ -5,7 +5,7 @@
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { parse, parseAllDocuments } from "yaml";
-import { helmMissing } from "../connectors/servers/helm.ts";
+import { helmMissing } from "../fixtures/servers/helm.ts";
 import { root } from "../fixtures/manual/manual_blocks.ts";
 import {
   denoRun,

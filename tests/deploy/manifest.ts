@@ -1,6 +1,6 @@
 /** Renders the chart. As a program, it writes `docs/deploy/kubernetes.yaml`. */
 import { spawnSync } from "node:child_process";
-import { helmMissing, helmProgram } from "../connectors/servers/helm.ts";
+import { helmMissing, helmProgram } from "../fixtures/servers/helm.ts";
 
 export const manifestPath = "docs/deploy/kubernetes.yaml";
 

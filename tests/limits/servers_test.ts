@@ -1,7 +1,7 @@
 /** The trials of `table_test.ts` that need real servers. */
-import { mysqlMissing } from "../connectors/servers/mysql.ts";
-import { postgresMissing } from "../connectors/servers/postgres.ts";
-import { redisMissing } from "../connectors/servers/redis.ts";
+import { mysqlMissing } from "../fixtures/servers/mysql.ts";
+import { postgresMissing } from "../fixtures/servers/postgres.ts";
+import { redisMissing } from "../fixtures/servers/redis.ts";
 import { serverTrials } from "./trials/servers.ts";
 import { testTrials } from "./trials/trial.ts";
 

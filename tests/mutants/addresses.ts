@@ -36,7 +36,7 @@ export const addressMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "addresses: the HTTP port has no TLS",
-  job: "integration/closed_routers",
+  job: "integration/access/closed_routers",
   filter: "the HTTP port",
   edits: [{
     file: "lib/core/net/access/guard.ts",
@@ -45,7 +45,7 @@ export const addressMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "addresses: a stranger gets the dashboard's page",
-  job: "integration/closed_routers",
+  job: "integration/access/closed_routers",
   filter: "the HTTP port",
   edits: [{
     file: "lib/router/dashboard/dashboard.ts",

@@ -2,7 +2,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const sender = "lib/connectors/http/sender.ts";
-const job = "connectors/http/answers";
+const job = "integration/http/answers";
 
 export const answerMutants: readonly Mutant[] = [{
   name: "answers: a 200 with a failure is an ack",
@@ -46,7 +46,7 @@ export const answerMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "answers: Kafka gets a time that has expired",
-  job: "connectors/kafka/kafka",
+  job: "integration/kafka/kafka",
   args: ["has expired"],
   edits: [{
     file: "lib/connectors/kafka/retentions.ts",
@@ -55,7 +55,7 @@ export const answerMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "answers: the Iceberg recipe expires the snapshots of any table",
-  job: "connectors/iceberg/sink",
+  job: "integration/iceberg/sink",
   edits: [{
     file: "docs/recipes/iceberg/table.py",
     from: 'table.properties.get(MAY_EXPIRE) != "true"',

@@ -7,7 +7,7 @@ function caughtBy(job: string, filter: string, ...bugs: Bug[]): Mutant[] {
   return bugs.map(([name, file, from, to]) => ({
     name: `disk buffer ${name}`,
     edits: [{ file: `lib/connectors/disk/${file}.ts`, from, to }],
-    job: `connectors/disk/${job}`,
+    job: `integration/disk/${job}`,
     filter,
   }));
 }
@@ -56,7 +56,7 @@ export const bufferMutants: readonly Mutant[] = [
       from: "log: lineOf(id)",
       to: "log: id",
     }],
-    job: "connectors/buffer/keep",
+    job: "integration/buffer/keep",
     filter: "after damage of the file",
   },
   {
@@ -66,7 +66,7 @@ export const bufferMutants: readonly Mutant[] = [
       from: "await buffers.require(snapshotId);",
       to: "",
     }],
-    job: "connectors/disk/commands",
+    job: "integration/disk/commands",
     filter: "a restore waits",
   },
   {
@@ -76,7 +76,7 @@ export const bufferMutants: readonly Mutant[] = [
       from: "return noteDeletion(dataDir, plan)",
       to: "return undefined",
     }],
-    job: "connectors/disk/flush",
+    job: "integration/disk/flush",
     filter: "a kill during a deletion",
   },
   ...caughtBy("upkeep", "a large write", [

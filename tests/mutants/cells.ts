@@ -8,7 +8,7 @@ export const cellMutants: readonly Mutant[] = [{
     from: "(_, type) => losesSpelling(type)",
     to: "() => false",
   }],
-  job: "connectors/formats/late_texts",
+  job: "integration/formats/late_texts",
   filter: "respells no cell",
 }, {
   name: "cells: a late text respells the floats of Parquet",
@@ -17,7 +17,7 @@ export const cellMutants: readonly Mutant[] = [{
     from: "this.rewrites && keep_types !== false",
     to: "false",
   }],
-  job: "connectors/formats/cell_types",
+  job: "integration/formats/cell_types",
   filter: "would respell",
 }, {
   name: "cells: a late text follows an NA that became NULL",
@@ -71,7 +71,7 @@ export const cellMutants: readonly Mutant[] = [{
     from: "bytesField(texts) + ",
     to: "",
   }],
-  job: "connectors/file/events",
+  job: "integration/file/events",
   filter: "keeps odd lines",
 }, {
   name: "cells: a source passes encrypted fields on",
@@ -98,6 +98,6 @@ export const cellMutants: readonly Mutant[] = [{
     from: "`Original-${name}`",
     to: "name",
   }],
-  job: "connectors/nats/nats",
+  job: "integration/nats/nats",
   filter: "sends no commands",
 }];

@@ -93,6 +93,6 @@ export const conditionInputMutants: readonly Mutant[] = [{
     from: " or has_own_retention(table):",
     to: ":",
   }],
-  job: "connectors/iceberg/sink",
+  job: "integration/iceberg/sink",
   filter: "a SQLite catalog",
 }];

@@ -72,7 +72,7 @@ export const conditionMutants: readonly Mutant[] = [{
     from: "to: sentTo }",
     to: "to: [] }",
   }],
-  job: "integration/failed_conditions",
+  job: "integration/dead_letters/failed_conditions",
   filter: "no other edge or pipeline",
 }, {
   name: "conditions: a sidecar forgets which edges have the record",
@@ -81,7 +81,7 @@ export const conditionMutants: readonly Mutant[] = [{
     from: "sentTo: [...sentTo],",
     to: "",
   }],
-  job: "integration/failed_conditions",
+  job: "integration/dead_letters/failed_conditions",
   filter: "no other edge or pipeline",
 }, {
   name: "conditions: a missing field ends a filter",

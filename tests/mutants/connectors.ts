@@ -30,7 +30,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a run waits for a late key of a lost server",
-  job: "connectors/upkeep/late_key",
+  job: "integration/upkeep/late_key",
   edits: [{
     file: "lib/connectors/postgres/replace/drafts.ts",
     from: "this.#beating.abort(this.#lost);",
@@ -38,7 +38,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a late key is never added",
-  job: "connectors/upkeep/late_key",
+  job: "integration/upkeep/late_key",
   edits: [{
     file: "lib/connectors/shared/sql/replace/draft_writer.ts",
     from: "await open.addKeys?.();",
@@ -46,7 +46,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a late key hides the rows that a function merges",
-  job: "connectors/upkeep/late_key",
+  job: "integration/upkeep/late_key",
   edits: [{
     file: "lib/connectors/postgres/replace/draft_tables.ts",
     from: "isDirect ? {} : undefined",
@@ -54,7 +54,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a late key hides the rows that a type merges",
-  job: "connectors/upkeep/late_key",
+  job: "integration/upkeep/late_key",
   edits: [{
     file: "lib/connectors/postgres/replace/late_key.ts",
     from: '?.declared ?? ""',
@@ -62,7 +62,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a late key needs a sort that the server limits",
-  job: "connectors/upkeep/late_key",
+  job: "integration/upkeep/late_key",
   edits: [{
     file: "lib/connectors/postgres/sink/created_table.ts",
     from: "maySort && ",
@@ -70,7 +70,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "an address that matches no object counts as empty",
-  job: "connectors/loads/copy",
+  job: "integration/copy/copy",
   filter: "asks a bucket",
   edits: [{
     file: "lib/connectors/s3/source.ts",
@@ -90,7 +90,7 @@ export const connectorMutants: readonly Mutant[] = [{
 }, {
   // Undoes a fix of f4609278.
   name: "parquet damages a file when its compression changes",
-  job: "connectors/formats/parquet_file",
+  job: "integration/formats/parquet_file",
   filter: "another compression",
   edits: [{
     file: "lib/connectors/shared/formats/parquet/file_joiner.ts",
@@ -204,7 +204,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mixed scalars get quotes in Parquet",
-  job: "connectors/formats/parquet_readers",
+  job: "integration/formats/parquet_readers",
   edits: [{
     file: "lib/connectors/shared/formats/parquet/row_sample.ts",
     from: 'type.kind === "mixed" && this.#reading.infers',
@@ -281,7 +281,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "replace removes the files of another program",
-  job: "connectors/replace/drafts",
+  job: "integration/replace/drafts",
   filter: "removes only the parts",
   edits: [{
     file: "lib/connectors/file/drafts/destination.ts",
@@ -290,7 +290,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "s3 takes an error with status 200 for a finished upload",
-  job: "connectors/s3/mock_uploads",
+  job: "integration/s3/mock_uploads",
   edits: [{
     file: "lib/connectors/s3/upload.ts",
     from: 'xml.includes("<CompleteMultipartUploadResult")',
@@ -361,7 +361,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "nats drops the spaces around metadata",
-  job: "connectors/nats/nats",
+  job: "integration/nats/nats",
   filter: "spaces at an end",
   edits: [{
     file: "lib/connectors/nats/sink.ts",
@@ -370,7 +370,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "nats sends metadata as a command that empties the stream",
-  job: "connectors/nats/nats",
+  job: "integration/nats/nats",
   filter: "sends no commands",
   edits: [{
     file: "lib/connectors/nats/sink.ts",
@@ -379,7 +379,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "redis acknowledges entries that no replica has",
-  job: "connectors/redis/redis",
+  job: "integration/redis/redis",
   filter: "too few replicas",
   edits: [{
     file: "lib/connectors/redis/sink.ts",
@@ -388,7 +388,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "redis misses a restore if the stream has a higher id again",
-  job: "connectors/redis/source",
+  job: "integration/redis/source",
   filter: "a higher id hides",
   edits: [{
     file: "lib/connectors/redis/stream_counts.ts",
@@ -397,7 +397,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "sql widens a column to text at the border of a batch",
-  job: "connectors/postgres/created_tables",
+  job: "integration/postgres/created_tables",
   edits: [{
     file: "lib/connectors/shared/sql/widenings.ts",
     from: "first > from ? [first] : []",
@@ -405,7 +405,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "once succeeds while a table of a mirror waits",
-  job: "connectors/commands/once",
+  job: "integration/once/servers",
   edits: [{
     file: "lib/cli/commands/once/once_job.ts",
     from: "run.requireWhole();",
@@ -421,7 +421,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "postgres acknowledges rows before their commit is on disk",
-  job: "connectors/postgres/server_settings",
+  job: "integration/postgres/server_settings",
   edits: [{
     file: "lib/connectors/postgres/sink/transaction.ts",
     from: "set_config('synchronous_commit', 'on', true)",
@@ -429,7 +429,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "postgres commits a COPY that the sink has given up",
-  job: "connectors/postgres/distance",
+  job: "integration/postgres/distance",
   edits: [{
     file: "lib/connectors/postgres/sink/copied_rows.ts",
     from: "this.#pieces(opening));",
@@ -437,7 +437,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mysql clamps a number that does not fit its column",
-  job: "connectors/mysql/tables",
+  job: "integration/mysql/tables",
   edits: [{
     file: "lib/connectors/mysql/pool.ts",
     from: "STRICT_ALL_TABLES,",
@@ -454,7 +454,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "clickhouse acknowledges an asynchronous insert before it is stored",
-  job: "connectors/clickhouse/mock_server",
+  job: "integration/clickhouse/mock_server",
   edits: [{
     file: "lib/connectors/clickhouse/server.ts",
     from: 'wait_for_async_insert: "1"',
@@ -462,7 +462,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "elasticsearch lets a retry overwrite a newer document",
-  job: "connectors/elasticsearch/mock_server",
+  job: "integration/elasticsearch/mock_server",
   filter: "their later versions",
   edits: [{
     file: "lib/connectors/elasticsearch/bulk_answer.ts",
@@ -471,7 +471,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "elasticsearch lets a late write of the same version pass",
-  job: "connectors/elasticsearch/elasticsearch",
+  job: "integration/elasticsearch/elasticsearch",
   edits: [{
     file: "lib/connectors/elasticsearch/sink.ts",
     from: '"version_type":"external"',
@@ -495,7 +495,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a snapshot leaves out the rows of a table's children",
-  job: "connectors/query/snapshot",
+  job: "integration/query/snapshot",
   edits: [{
     file: "lib/connectors/postgres/query/tables.ts",
     from: "format('%I.%I', nspname, relname)",
@@ -504,7 +504,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "an append is repeated after a failure in the middle of a batch",
-  job: "connectors/query/snapshot",
+  job: "integration/query/snapshot",
   edits: [{
     file: "lib/connectors/shared/sql/table_driver.ts",
     from: "{ ...call, cutShort: failed }",
@@ -512,7 +512,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a snapshot repeats the rows of a range that it reads again",
-  job: "connectors/query/snapshot",
+  job: "integration/query/snapshot",
   edits: [{
     file: "lib/connectors/postgres/query/part_reader.ts",
     from: "rows > 0 ?",
@@ -520,7 +520,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "an update rounds the values of a column that has grown at the source",
-  job: "connectors/upkeep/nights",
+  job: "integration/upkeep/nights",
   filter: "postgres",
   edits: [{
     file: "lib/connectors/shared/sql/upkeep/steps.ts",
@@ -529,7 +529,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a later copy drops the user's index",
-  job: "connectors/upkeep/nights",
+  job: "integration/upkeep/nights",
   filter: "sqlite",
   edits: [{
     file: "lib/connectors/shared/sql/upkeep/steps.ts",
@@ -538,7 +538,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a replace rounds the values of a column that has grown at the source",
-  job: "connectors/query/snapshot",
+  job: "integration/query/snapshot",
   edits: [{
     file: "lib/connectors/shared/sql/definitions/copied_table.ts",
     from: "if (!copied || marked.length === 0) return [];",
@@ -546,7 +546,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a copied default rounds the current time into the future",
-  job: "connectors/loads/ways",
+  job: "integration/copy/ways",
   edits: [{
     file: "lib/connectors/mysql/defined_table.ts",
     from: "isDate(column) ? column.size : undefined",
@@ -578,7 +578,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a SQLite mirror compares the padding of a char",
-  job: "connectors/mirror/sqlite_mirror",
+  job: "integration/mirror/sqlite_mirror",
   edits: [{
     file: "lib/connectors/sqlite/mirror/layout.ts",
     from: "? type + padding",
@@ -586,7 +586,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a declared type of SQLite rounds the values that break it",
-  job: "connectors/query/snapshot",
+  job: "integration/query/snapshot",
   edits: [{
     file: "lib/connectors/sqlite/query/declared_types.ts",
     from: "or round(v, ${scale}) = v",
@@ -618,7 +618,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "borders of SQLite: blocks move them while values choose a type",
-  job: "connectors/query/sqlite",
+  job: "integration/query/sqlite",
   filter: "borders",
   edits: [{
     file: "lib/connectors/shared/sql/query/snapshot_reader.ts",
@@ -627,7 +627,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "borders of SQLite: estimated sizes choose the sample",
-  job: "connectors/query/sqlite",
+  job: "integration/query/sqlite",
   filter: "borders",
   edits: [{
     file: "lib/connectors/sqlite/query/pages.ts",
@@ -644,7 +644,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mysql swaps rows that refer to missing rows",
-  job: "connectors/mysql/tables",
+  job: "integration/mysql/tables",
   edits: [{
     file: "lib/connectors/mysql/sink/drafts.ts",
     from: "if (unchecked) await checkForeignKeys(connection, unchecked);",
@@ -652,7 +652,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a hidden foreign key of mysql stays with the old table",
-  job: "connectors/mysql/tables",
+  job: "integration/mysql/tables",
   edits: [{
     file: "lib/connectors/mysql/sink/renames.ts",
     from: "if (!isReferred) return;",
@@ -660,7 +660,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "postgres makes NULL of a null in a json column",
-  job: "connectors/postgres/sink",
+  job: "integration/postgres/sink",
   edits: [{
     file: "lib/connectors/postgres/sink/table.ts",
     from: "/^jsonb?$/",
@@ -668,7 +668,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "postgres finds no zero byte before an empty last record",
-  job: "connectors/postgres/sink",
+  job: "integration/postgres/sink",
   edits: [{
     file: "lib/connectors/shared/sql/zero_bytes.ts",
     from: "ends.findLast((end) => end > 0)",
@@ -676,7 +676,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "postgres frees the cells of a batch that it then writes in halves",
-  job: "connectors/postgres/sink",
+  job: "integration/postgres/sink",
   edits: [{
     file: "lib/connectors/postgres/sink/writer.ts",
     from: "      await inHalves(",
@@ -684,7 +684,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a late write makes the folder of drafts again",
-  job: "connectors/replace/drafts",
+  job: "integration/replace/drafts",
   edits: [{
     file: "lib/connectors/file/drafts/draft_writer.ts",
     from: "opened.defer(async () => void await writing);",
@@ -692,7 +692,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "clickhouse drops a repair by the token of an earlier insert",
-  job: "connectors/clickhouse/clickhouse",
+  job: "integration/clickhouse/clickhouse",
   edits: [{
     file: "lib/connectors/clickhouse/sink.ts",
     from: "replaces ? [this.#round] : []",
@@ -701,7 +701,7 @@ export const connectorMutants: readonly Mutant[] = [{
 }, {
   name:
     "runOnce counts a record as written that a generator function never saw",
-  job: "integration/own_stages",
+  job: "integration/library/own_stages",
   filter: "a generator function",
   edits: [{
     file: "clients/forms/short_forms.ts",
@@ -710,7 +710,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "no SQLite file opens behind a link",
-  job: "integration/linked_files",
+  job: "integration/router/linked_files",
   filter: "a buffer",
   edits: [{
     file: "lib/base/database_file.ts",
@@ -719,7 +719,7 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a store that cannot be opened counts as undamaged",
-  job: "integration/linked_files",
+  job: "integration/router/linked_files",
   filter: "cannot be opened",
   edits: [{
     file: "lib/core/cluster/store/fatal_damage.ts",

@@ -19,7 +19,7 @@ export const cornerMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "corner: on the wire, headers wait for a message",
-  job: "integration/stream_headers",
+  job: "integration/net/stream_headers",
   filter: "is silent",
   edits: [{
     file: "lib/core/net/rpc/stream_headers.ts",
@@ -28,7 +28,7 @@ export const cornerMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "corner: on the wire, a refusal has headers",
-  job: "integration/stream_headers",
+  job: "integration/net/stream_headers",
   filter: "refuses without",
   edits: [{
     file: "lib/core/net/rpc/stream_headers.ts",
@@ -37,7 +37,7 @@ export const cornerMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "corner: on the wire, a passed refusal has headers",
-  job: "integration/stream_headers",
+  job: "integration/net/stream_headers",
   filter: "refuses without",
   edits: [{
     file: "lib/sidecar/router_pass.ts",

@@ -28,7 +28,7 @@ export const counterMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "copies of an idle source share a version in elasticsearch",
-  job: "connectors/mirror/opensearch_mirror",
+  job: "integration/mirror/opensearch_mirror",
   edits: [{
     file: "lib/connectors/shared/mirror/versions/store_copy.ts",
     from: "raise: raise + 1",
@@ -70,7 +70,7 @@ export const counterMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "restored source uses its sequence numbers again",
-  job: "connectors/hosting/restore",
+  job: "integration/hosting/restore",
   edits: [{
     file: "lib/sdk/cursors/cursor_read.ts",
     from: "numberAfter(latest.reserved, systemClock.nowMs())",
@@ -78,7 +78,7 @@ export const counterMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "restored function counts its polls again",
-  job: "connectors/hosting/restore",
+  job: "integration/hosting/restore",
   edits: [{
     file: "lib/connectors/function/source.ts",
     from: "Math.max(step + 1, least)",

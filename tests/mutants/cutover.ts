@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const cutoverMutants: readonly Mutant[] = [{
   name: "cutover misses a write straight into a partition of the target",
-  job: "connectors/cutover/proof",
+  job: "integration/cutover/proof",
   filter: "a proof",
   edits: [{
     file: "lib/connectors/postgres/cutover/write_guard.ts",
@@ -12,7 +12,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "cutover hides a column that the mirror has added",
-  job: "connectors/cutover/lacks",
+  job: "integration/cutover/lacks",
   edits: [{
     file: "lib/connectors/postgres/mirror/table_state.ts",
     from: "if (!state.isAdopted) return state;",
@@ -20,7 +20,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "cutover leaves an extension behind that a function calls",
-  job: "connectors/cutover/lacks",
+  job: "integration/cutover/lacks",
   edits: [{
     file: "lib/connectors/postgres/cutover/selection.ts",
     from: "this.#requireExtensions(objects.filter(({ key }) => moves(key)));",
@@ -28,7 +28,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "cutover fills a materialized view in another time zone",
-  job: "connectors/cutover/settings",
+  job: "integration/cutover/settings",
   filter: "settings",
   edits: [{
     file: "lib/connectors/postgres/mirror/application_settings.ts",
@@ -37,7 +37,7 @@ export const cutoverMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a migration computes a generated column in another time zone",
-  job: "connectors/cutover/settings",
+  job: "integration/cutover/settings",
   filter: "settings",
   edits: [{
     file: "lib/connectors/postgres/mirror/application_settings.ts",

@@ -11,7 +11,7 @@ function inFlows(name: string, file: string, from: string, to: string): Mutant {
 export const dedupeMutants: readonly Mutant[] = [
   {
     name: "dedupe in a cluster asks no other router",
-    job: "connectors/pipelines/dedupe_cluster",
+    job: "integration/dedupe/dedupe_cluster",
     edits: [{
       file: "lib/router/start/start_records.ts",
       from: "otherKeys: placement?.otherKeys,",

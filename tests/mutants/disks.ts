@@ -18,7 +18,7 @@ function caughtBy(job: string, filter: string, ...bugs: Bug[]): Mutant[] {
 const pods = "simulation/pods/copies";
 
 export const diskMutants: readonly Mutant[] = [
-  ...caughtBy("integration/disk_copies", "a fixed member", [
+  ...caughtBy("integration/recovery/disk_copies", "a fixed member", [
     "a member of the lost history stays out",
     `${consensus}/raft_peer`,
     "hasLost ?",
@@ -133,7 +133,7 @@ export const diskMutants: readonly Mutant[] = [
     "forkMs ?? changedAtMs",
     "changedAtMs",
   ]),
-  ...caughtBy("integration/disk_copies", "a copy stops", [
+  ...caughtBy("integration/recovery/disk_copies", "a copy stops", [
     "a copy forgets its original",
     `${recovery}/copies`,
     "=== noteOf(store)",

@@ -1,7 +1,7 @@
 /** Bugs that break `copy` for a target that has tables in a stored form. */
 import type { Mutant } from "./mutant.ts";
 
-const job = "connectors/loads/earlier_targets";
+const job = "integration/copy/earlier_targets";
 
 export const earlierTargetMutants: readonly Mutant[] = [{
   name: "copy makes NULL of a text between SQLite files",
@@ -14,7 +14,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a copied unique index skips a new row",
-  job: "connectors/upkeep/runs",
+  job: "integration/upkeep/runs",
   filter: "sqlite",
   edits: [{
     file: "lib/connectors/shared/sql/table.ts",
@@ -23,7 +23,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the user's unique index no longer skips a row",
-  job: "connectors/upkeep/runs",
+  job: "integration/upkeep/runs",
   filter: "sqlite",
   edits: [{
     file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
@@ -32,7 +32,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "copy alters a table that values have typed",
-  job: "connectors/upkeep/others",
+  job: "integration/upkeep/others",
   filter: "values have typed",
   edits: [{
     file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
@@ -41,7 +41,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "copy drops a key that the user's table refers to",
-  job: "connectors/upkeep/others",
+  job: "integration/upkeep/others",
   filter: "refers to",
   edits: [{
     file: "lib/connectors/sqlite/editor.ts",
@@ -50,7 +50,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a reader's lock fails a copy whose rows have arrived",
-  job: "connectors/upkeep/others",
+  job: "integration/upkeep/others",
   filter: "a reader",
   edits: [{
     file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
@@ -59,7 +59,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a later copy rounds in a column that cannot change",
-  job: "connectors/upkeep/others",
+  job: "integration/upkeep/others",
   filter: "outlasts",
   edits: [{
     file: "lib/connectors/shared/sql/upkeep/upkeep.ts",
@@ -68,7 +68,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a later copy drops the rule of a view",
-  job: "connectors/upkeep/others",
+  job: "integration/upkeep/others",
   filter: "outlasts",
   edits: [{
     file: "lib/connectors/postgres/sink/views.ts",
@@ -77,7 +77,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a later copy changes a table that another run replaces",
-  job: "connectors/upkeep/runs",
+  job: "integration/upkeep/runs",
   filter: "postgres",
   edits: [{
     file: "lib/connectors/postgres/replace/drafts.ts",
@@ -86,7 +86,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a later copy lets a unique index refuse an appended row",
-  job: "connectors/upkeep/runs",
+  job: "integration/upkeep/runs",
   filter: "sqlite",
   edits: [{
     file: "lib/connectors/shared/sql/upkeep/steps.ts",

@@ -91,7 +91,7 @@ export const editMutants: readonly Mutant[] = [
   },
   {
     name: "an edit takes a slot for empty",
-    job: "connectors/postgres/renames",
+    job: "integration/postgres/renames",
     edits: [{
       file: "lib/connectors/postgres/changes/unread.ts",
       from: "if (!found) return",

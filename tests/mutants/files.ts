@@ -52,7 +52,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: "requireTypes(this.#options.types);",
     to: "",
   }],
-  job: "connectors/formats/type_choice",
+  job: "integration/formats/type_choice",
   filter: "choice of types",
 }, {
   name:
@@ -71,7 +71,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: "requireTypes(this.#types);",
     to: "",
   }],
-  job: "connectors/formats/type_choice",
+  job: "integration/formats/type_choice",
   filter: "a webhook",
 }, {
   name: "files: a late text changes earlier cells",
@@ -80,7 +80,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: "this.#found.abort();",
     to: "",
   }],
-  job: "connectors/formats/late_texts",
+  job: "integration/formats/late_texts",
   filter: "with a late text",
 }, {
   name: "files: UTF-16 without a mark is read as UTF-8",
@@ -134,7 +134,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: 'pages > 1 && this.#options.pages === "all"',
     to: "true",
   }],
-  job: "connectors/formats/refused_files",
+  job: "integration/formats/refused_files",
   filter: "further rows",
 }, {
   name: "files: a lake gives its deleted rows",
@@ -143,7 +143,7 @@ export const fileMutants: readonly Mutant[] = [{
     from: "if (fault === undefined) return;",
     to: "return;",
   }],
-  job: "connectors/formats/refused_files",
+  job: "integration/formats/refused_files",
   filter: "unknown log",
 }, {
   name: "files: a plain file gets compressed rows",
@@ -152,6 +152,6 @@ export const fileMutants: readonly Mutant[] = [{
     from: "compressionOf(readAt(file, 0, magicBytes)) === compression) return",
     to: "true) return",
   }],
-  job: "connectors/formats/refused_files",
+  job: "integration/formats/refused_files",
   filter: "named .gz",
 }];

@@ -1,7 +1,7 @@
 /** Bugs in the routing of partitions to the members of a group. */
 import type { Mutant } from "./mutant.ts";
 
-const job = "integration/groups";
+const job = "integration/groups/groups";
 
 export const groupMutants: readonly Mutant[] = [{
   name: "a group's partition moves during another router's call",

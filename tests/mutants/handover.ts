@@ -324,7 +324,7 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       ";",
     ],
   ],
-  "integration/sidecar_services": [
+  "integration/sidecar/sidecar_services": [
     [
       "says nothing of a sidecar's write without an answer",
       "lib/sidecar/assigned_pipelines.ts",
@@ -332,7 +332,7 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       "undefined",
     ],
   ],
-  "integration/late_writes": [
+  "integration/pull/late_writes": [
     [
       "does not see the cut of a reused connection",
       "lib/connectors/http/sink.ts",
@@ -340,7 +340,7 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       "false",
     ],
   ],
-  "connectors/function/writes": [
+  "integration/functions/writes": [
     [
       "takes a function's 502 for a refusal",
       "lib/functions/network_process.ts",
@@ -360,7 +360,7 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       "false",
     ],
   ],
-  "integration/unknown_outcomes": [
+  "integration/pull/unknown_outcomes": [
     [
       "forgets a PUT without a key that was open at a crash",
       "lib/core/flow/stages/unwatched_writes.ts",
@@ -402,7 +402,7 @@ export const handoverMutants: readonly Mutant[] = [
     bugs.map((bug) => ({
       ...mutantOf(bug, job),
       name: `late writes ${bug[0]}`,
-      ...job === "integration/late_writes" && { filter: "on-late-write" },
+      ...job === "integration/pull/late_writes" && { filter: "on-late-write" },
     }))
   ),
 ];

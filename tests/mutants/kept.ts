@@ -23,7 +23,7 @@ export const keptMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the first failed part of a replay overwrites its dead letter at once",
-  job: "integration/replay_parts",
+  job: "integration/dead_letters/replay_parts",
   edits: [{
     file: "lib/core/dead_letters/kv_dead_letters.ts",
     from: "await this.cluster?.afterKeep(",

@@ -11,7 +11,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the error of a service shows the token of its stage",
-  job: "integration/hidden_tokens",
+  job: "integration/access/hidden_tokens",
   edits: [{
     file: "lib/base/secret_hider.ts",
     from: "each.message = message;",
@@ -19,7 +19,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a dead letter shows the token of its stage",
-  job: "integration/hidden_tokens",
+  job: "integration/access/hidden_tokens",
   edits: [{
     file: "lib/core/replicas/replica.ts",
     from: "this.hide = parts.hide;",
@@ -35,7 +35,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: a stream outlasts the rename of its pipeline",
-  job: "integration/teams_methods",
+  job: "integration/access/teams_methods",
   filter: "when a rename",
   edits: [{
     file: "lib/core/net/access/call_limit.ts",
@@ -44,7 +44,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: the global watermark counts all sources",
-  job: "integration/teams_methods",
+  job: "integration/access/teams_methods",
   filter: "count only",
   edits: [{
     file: "lib/core/cluster/state/watermarks.ts",
@@ -53,7 +53,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: a holder counts the dead letters of all teams",
-  job: "integration/teams_methods",
+  job: "integration/access/teams_methods",
   filter: "count only",
   edits: [{
     file: "lib/router/dead_letters/cluster_letter_handler.ts",
@@ -62,7 +62,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: an error has the related names of all teams",
-  job: "integration/teams_methods",
+  job: "integration/access/teams_methods",
   filter: "other readers",
   edits: [{
     file: "lib/core/net/access/call_limit.ts",
@@ -71,7 +71,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: the trouble of a pulled source lacks its related names",
-  job: "integration/taken_addresses",
+  job: "integration/addresses/taken_addresses",
   filter: "in its pulls",
   edits: [{
     file: "lib/core/pull/pull_troubles.ts",
@@ -80,7 +80,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: a producer learns of another team's reader",
-  job: "integration/teams_pods",
+  job: "integration/access/teams_pods",
   filter: "get no name",
   edits: [{
     file: "lib/router/handlers/source/data_plane_handler.ts",
@@ -89,7 +89,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "teams: a refused sidecar hides why it has stopped",
-  job: "integration/teams_pods",
+  job: "integration/access/teams_pods",
   filter: "exits with 77",
   edits: [{
     file: "lib/sidecar/sidecar.ts",
@@ -122,7 +122,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a limited source can push the records of another team",
-  job: "integration/teams_methods",
+  job: "integration/access/teams_methods",
   filter: "refused whole",
   edits: [{
     file: "lib/core/flow/admission/source_session.ts",
@@ -131,7 +131,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a limited token can join the group of another team",
-  job: "integration/teams_methods",
+  job: "integration/access/teams_methods",
   filter: "each limited role",
   edits: [{
     file: "lib/core/net/access/method_names.ts",
@@ -140,7 +140,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the dashboard sends the node token to a team's pod",
-  job: "integration/teams_pods",
+  job: "integration/access/teams_pods",
   filter: "records its headers",
   edits: [{
     file: "lib/router/dashboard/processes.ts",
@@ -149,7 +149,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a router sends its node token to a team's pod",
-  job: "integration/teams_pods",
+  job: "integration/access/teams_pods",
   filter: "records its headers",
   edits: [{
     file: "lib/router/status/pending_records.ts",
@@ -159,7 +159,7 @@ export const leakMutants: readonly Mutant[] = [{
 }, {
   name:
     "a team's pod ignores the pipeline of another team that reads its source",
-  job: "integration/teams_pods",
+  job: "integration/access/teams_pods",
   filter: "never gets that pipeline",
   edits: [{
     file: "lib/sidecar/assigned_pipelines.ts",
@@ -177,7 +177,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the dashboard lists the dead letters of other teams",
-  job: "integration/teams_dashboard",
+  job: "integration/access/teams_dashboard",
   filter: "only its team",
   edits: [{
     file: "lib/router/dashboard/letter_selection.ts",
@@ -195,7 +195,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the dashboard shows a stuck record to a viewer",
-  job: "integration/dashboard",
+  job: "integration/dashboard/dashboard",
   filter: "operators only",
   edits: [{
     file: "lib/router/dashboard/dashboard.ts",
@@ -213,7 +213,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "sink shows a secret in the reason of a dead letter",
-  job: "connectors/hosting/quoted_secrets",
+  job: "integration/hosting/quoted_secrets",
   filter: "quoted secrets stay out",
   edits: [{
     file: "lib/router/hosting/worker/write_results.ts",
@@ -222,7 +222,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "connector shows a secret in the fields of a log line",
-  job: "connectors/hosting/quoted_secrets",
+  job: "integration/hosting/quoted_secrets",
   filter: "warning of a connector",
   edits: [{
     file: "lib/router/hosting/stages/remote_driver.ts",
@@ -256,7 +256,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror sends an excluded column under the name of a new parent",
-  job: "connectors/mirror/source_migrations",
+  job: "integration/mirror/source_migrations",
   edits: [{
     file: "lib/connectors/postgres/backfill/catalog.ts",
     from: "[...tree.slice(1), ...ancestors]",
@@ -264,7 +264,7 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror sends the changes of an excluded partition that came and went",
-  job: "connectors/mirror/source_migrations",
+  job: "integration/mirror/source_migrations",
   edits: [{
     file: "lib/connectors/postgres/backfill/stream_tables.ts",
     from: "catalog.withhold(table);",

@@ -1,8 +1,8 @@
 /** Bugs that delete or replay more dead letters than were chosen, leak a masked value, or misreport a replay. */
 import type { Mutant } from "./mutant.ts";
 
-const search = "integration/letter_search";
-const jobs = "integration/replay_jobs";
+const search = "integration/dead_letters/letter_search";
+const jobs = "integration/dead_letters/replay_jobs";
 
 function mutant(
   name: string,

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror from postgres undoes a change with an older row of its copy",
-  job: "connectors/postgres/copy_rules",
+  job: "integration/postgres/copy_rules",
   edits: [{
     file: "lib/connectors/postgres/backfill/visibility.ts",
     from: "if (!this.#sees(xid)) this.#passed.push(xid);",
@@ -11,7 +11,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "an added function gets updates of the old read",
-  job: "connectors/mirror/omitted_values",
+  job: "integration/mirror/omitted_values",
   edits: [{
     file: "lib/router/pipelines_port.ts",
     from: "pulls.restart(id)",
@@ -19,7 +19,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "an added function gets updates that have waited",
-  job: "connectors/mirror/omitted_values",
+  job: "integration/mirror/omitted_values",
   edits: [{
     file: "lib/core/flow/pipelines/record_restart.ts",
     from: "return getsWholeRows(next)",
@@ -28,7 +28,7 @@ export const mirrorMutants: readonly Mutant[] = [{
 }, {
   name:
     "mirror in kafka loses a computed field if an update omits a long value",
-  job: "connectors/mirror/kafka_mirror",
+  job: "integration/mirror/kafka_mirror",
   edits: [{
     file: "lib/connectors/kafka/mirror/table_write.ts",
     from: "await this.#takeFields(stored);",
@@ -36,7 +36,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror gives a function no omitted value",
-  job: "connectors/mirror/omitted_values",
+  job: "integration/mirror/omitted_values",
   edits: [{
     file: "lib/connectors/postgres/changes/omitted_values.ts",
     from: "i, payloads.get(i))",
@@ -52,7 +52,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror forgets a row whose omitted value it cannot read",
-  job: "connectors/mirror/omitted_values",
+  job: "integration/mirror/omitted_values",
   edits: [{
     file: "lib/connectors/postgres/backfill/mirror_values.ts",
     from: "table.id, keys)",
@@ -60,7 +60,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror erases a computed column if an update omits a long value",
-  job: "connectors/mirror/sqlite_mirror",
+  job: "integration/mirror/sqlite_mirror",
   edits: [{
     file: "lib/connectors/shared/mirror/changes/rows.ts",
     from: "if (unchanged.length > 0) this.#keepFields();",
@@ -68,7 +68,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror from postgres takes a rewritten table for empty",
-  job: "connectors/postgres/copy_rules",
+  job: "integration/postgres/copy_rules",
   edits: [{
     file: "lib/connectors/postgres/backfill/row_connection.ts",
     from: "[parseOf(query), copy]",
@@ -84,7 +84,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror from postgres lets a setting of the server round floats",
-  job: "connectors/postgres/server_settings",
+  job: "integration/postgres/server_settings",
   edits: [{
     file: "lib/connectors/postgres/changes/settings.ts",
     from: 'extra_float_digits: "3",',
@@ -92,7 +92,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror lets a type that the user has chosen round a value",
-  job: "connectors/mirror/chosen_types",
+  job: "integration/mirror/chosen_types",
   edits: [{
     file: "lib/connectors/postgres/mirror/converted_rows.ts",
     from: 'if (op !== "delete") this.#check(i, this.after, this.#checked);',
@@ -100,7 +100,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror misses a type that the user narrows while it runs",
-  job: "connectors/mirror/chosen_types",
+  job: "integration/mirror/chosen_types",
   edits: [{
     file: "lib/connectors/postgres/mirror/ledger.ts",
     from: "...guardOf(statements)",
@@ -108,7 +108,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror reads the bounds of a kept partition in the target's zone",
-  job: "connectors/mirror/chosen_types",
+  job: "integration/mirror/chosen_types",
   edits: [{
     file: "lib/connectors/postgres/mirror/ledger.ts",
     from: "sql`set local time zone 'UTC'`,",
@@ -146,7 +146,7 @@ export const mirrorMutants: readonly Mutant[] = [{
 }, {
   name:
     "mirror shows a part of a transaction if one batch needs several commits",
-  job: "connectors/mirror/kept_changes",
+  job: "integration/mirror/kept_changes",
   edits: [{
     file: "lib/connectors/postgres/mirror/transactions.ts",
     from: " ||\n      this.changes.goesOnAfter(last)",
@@ -154,7 +154,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror leaves a transaction open that ends in a table that waits",
-  job: "connectors/mirror/kept_changes",
+  job: "integration/mirror/kept_changes",
   filter: "PostgreSQL",
   edits: [{
     file: "lib/connectors/postgres/mirror/transactions.ts",
@@ -171,7 +171,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror goes on although the commit before a read has failed",
-  job: "connectors/conditions/postgres",
+  job: "integration/conditions/postgres",
   filter: "into PgBouncer",
   edits: [{
     file: "lib/connectors/postgres/mirror/target.ts",
@@ -180,7 +180,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror loses the start of a transaction that another router has kept",
-  job: "connectors/mirror/kept_changes",
+  job: "integration/mirror/kept_changes",
   filter: "SQLite",
   edits: [{
     file: "lib/connectors/shared/mirror/versions/store_driver.ts",
@@ -189,7 +189,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror lets the lines of a late router bring a deleted row back",
-  job: "connectors/mirror/postgres_mirror_sink",
+  job: "integration/mirror/postgres_mirror_sink",
   edits: [{
     file: "lib/connectors/postgres/mirror/ledger.ts",
     from: "writes = $3::bigint for share",
@@ -197,7 +197,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror's copy keeps the old rows that its own batch has written",
-  job: "connectors/mirror/postgres_mirror_trips",
+  job: "integration/mirror/postgres_mirror_trips",
   edits: [{
     file: "lib/connectors/postgres/mirror/table_copy.ts",
     from: "target.known.noteWrite(destination);",
@@ -213,7 +213,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "verify's digests overlook values that two rows have swapped",
-  job: "connectors/mirror/verify_digests",
+  job: "integration/mirror/verify_digests",
   edits: [{
     file: "lib/connectors/postgres/row_digests.ts",
     from: "bytesOf(table.columns)",
@@ -221,7 +221,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "verify's digests skip a row between two pages",
-  job: "connectors/mirror/verify_digests",
+  job: "integration/mirror/verify_digests",
   edits: [{
     file: "lib/connectors/postgres/row_digests.ts",
     from: "offset ${rows - 1}",
@@ -229,7 +229,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "verify's digests trust a policy that hides rows",
-  job: "connectors/mirror/verify_digests",
+  job: "integration/mirror/verify_digests",
   edits: [{
     file: "lib/connectors/postgres/row_digests.ts",
     from: 'row_security: "off",',
@@ -237,7 +237,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "verify's digests round floats",
-  job: "connectors/mirror/verify_digests",
+  job: "integration/mirror/verify_digests",
   edits: [{
     file: "lib/connectors/postgres/row_digests.ts",
     from: "...mirrorText,",
@@ -245,7 +245,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "verify's digests skip a key that has NULL",
-  job: "connectors/mirror/verify_digests",
+  job: "integration/mirror/verify_digests",
   edits: [{
     file: "lib/connectors/postgres/mirror/inspector.ts",
     from: " || key.some((it) => !it.isNotNull)",
@@ -253,7 +253,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "verify's digests ignore a function",
-  job: "connectors/mirror/verify_digests",
+  job: "integration/mirror/verify_digests",
   edits: [{
     file: "lib/router/hosting/stages/verify_pipeline.ts",
     from: "functions.length === 0 &&",
@@ -269,7 +269,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "verify overlooks a row that only the target has",
-  job: "connectors/mirror/verify",
+  job: "integration/mirror/verify",
   filter: "verify of PostgreSQL",
   edits: [{
     file: "lib/connectors/shared/mirror/verify/comparison.ts",
@@ -352,7 +352,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "cutover leaves the old rows of a late foreign key unchecked",
-  job: "connectors/cutover/manual",
+  job: "integration/cutover/manual",
   edits: [{
     file: "lib/connectors/postgres/cutover/late_objects.ts",
     from: "validation: all,",
@@ -368,7 +368,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "cutover lets a sequence give its last number again",
-  job: "connectors/cutover/manual",
+  job: "integration/cutover/manual",
   edits: [{
     file: "lib/connectors/postgres/cutover/target_switch.ts",
     from: 'setval(name, value, "isCalled")',
@@ -376,7 +376,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror keeps the row of a dropped update",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/dropped_changes.ts",
     from: 'return change ? "call" : "end";',
@@ -384,7 +384,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror guesses at a dropped delete: an archive loses its row",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/dropped_changes.ts",
     from: "change.isPartial",
@@ -392,7 +392,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror stops at a delete in a table that a function leaves out",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/dropped_changes.ts",
     from: "choosesTables || ",
@@ -400,7 +400,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror guesses at a dropped delete: a failing filter keeps its row",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/dropped_changes.ts",
     from: 'failed: { insert: "filled",',
@@ -416,7 +416,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror writes the old row of a dropped delete",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/dropped_changes.ts",
     from: 'change?.op === "delete"',
@@ -424,7 +424,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a reshaped delete overwrites its row",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/connectors/shared/sql/rows.ts",
     from: "refuseReshaped(batch, i, table);",
@@ -432,7 +432,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a delete loses its type in a function",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/kept_removals.ts",
     from: 'type !== "" && !lacksEntry',
@@ -440,7 +440,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a function without a mirror gets no omitted value",
-  job: "connectors/mirror/functions",
+  job: "integration/mirror/functions",
   edits: [{
     file: "lib/connectors/postgres/source.ts",
     from: "stream.changes.rows = values;",
@@ -448,7 +448,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a pattern for tables leaves out other schemas",
-  job: "connectors/sql/lost_rows",
+  job: "integration/sql/lost_rows",
   filter: "other schemas",
   edits: [{
     file: "lib/connectors/shared/sql/query/table_choice.ts",
@@ -457,7 +457,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "cutover leaves the source open by default",
-  job: "connectors/cutover/manual",
+  job: "integration/cutover/manual",
   edits: [{
     file: "lib/cli/commands/mirror/cutover.ts",
     from: '!flags.isSet("no-freeze")',
@@ -465,7 +465,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "cutover leaves the target in another time zone",
-  job: "connectors/cutover/settings",
+  job: "integration/cutover/settings",
   edits: [{
     file: "lib/connectors/postgres/cutover/move.ts",
     from: "...this.#application!.steps,",

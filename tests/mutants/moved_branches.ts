@@ -85,7 +85,7 @@ export const movedBranchMutants: readonly Mutant[] = [
   {
     name:
       "waiting records: a router keeps those of a call that a sidecar has given up",
-    job: "integration/edited_pipelines",
+    job: "integration/pipelines/edited_pipelines",
     filter: "consumers pull",
     edits: [{
       file: "lib/core/flow/admission/receiver.ts",
@@ -96,7 +96,7 @@ export const movedBranchMutants: readonly Mutant[] = [
   {
     name:
       "waiting records: a consumer's ack is lost if its record starts again",
-    job: "integration/edited_pipelines",
+    job: "integration/pipelines/edited_pipelines",
     filter: "without its ack",
     edits: [{
       file: "lib/core/pull/stage_outlet.ts",
@@ -106,7 +106,7 @@ export const movedBranchMutants: readonly Mutant[] = [
   },
   {
     name: "waiting records: an edited source reads them again",
-    job: "integration/edited_pipelines",
+    job: "integration/pipelines/edited_pipelines",
     filter: "however long",
     edits: [{
       file: "lib/core/pull/pull_supervisor.ts",
@@ -160,7 +160,7 @@ export const movedBranchMutants: readonly Mutant[] = [
   ),
   {
     name: "moved branches: a sidecar acks records for a pipeline that it lacks",
-    job: "integration/moved_branches",
+    job: "integration/pipelines/moved_branches",
     filter: "another sidecar",
     edits: [{
       file: "lib/sidecar/source_places.ts",

@@ -33,14 +33,14 @@ const sourceMutants: readonly Mutant[] = bugs.map((
   [name, file, from, to],
 ) => ({
   name: `cutover from MySQL ${name}`,
-  job: "connectors/cutover/mysql",
+  job: "integration/cutover/mysql",
   filter: name.includes("MariaDB") ? "mariadb" : "mysql",
   edits: [{ file: `lib/connectors/mysql/cutover/${file}.ts`, from, to }],
 }));
 
 export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   name: "cutover from MySQL misses a sequence that a default names as a text",
-  job: "connectors/cutover/counters",
+  job: "integration/cutover/counters",
   edits: [{
     file: "lib/connectors/postgres/counters.ts",
     from: "nextval[(]{2,}",
@@ -48,7 +48,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   }],
 }, {
   name: "cutover from MySQL gives a view to an owner that sees other rows",
-  job: "connectors/cutover/handover",
+  job: "integration/cutover/handover",
   edits: [{
     file: "lib/connectors/postgres/cutover/fitness/rights.ts",
     from: "readable.has(it)",
@@ -56,7 +56,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   }],
 }, {
   name: "cutover from MySQL leaves the application's table empty beside a twin",
-  job: "connectors/cutover/fitness",
+  job: "integration/cutover/fitness",
   filter: "own names",
   edits: [{
     file: "lib/connectors/postgres/cutover/fitness/names.ts",
@@ -65,7 +65,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   }],
 }, {
   name: "a mirror writes UTC into a column without a zone",
-  job: "connectors/cutover/mysql_types",
+  job: "integration/cutover/mysql_types",
   filter: "mariadb",
   edits: [{
     file: "lib/connectors/postgres/mirror/conversions.ts",
@@ -74,7 +74,7 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
   }],
 }, {
   name: "a mirror skips the rows with old times of MariaDB in silence",
-  job: "connectors/cutover/mysql_types",
+  job: "integration/cutover/mysql_types",
   filter: "mariadb",
   edits: [{
     file: "lib/connectors/mysql/backfill/unlogged_rows.ts",

@@ -158,7 +158,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "neighbours: the advice for a pause names the reader of another team",
-  job: "integration/teams_marker",
+  job: "integration/access/teams_marker",
   edits: [{
     file: "lib/router/problems/shown_problems.ts",
     from: "shownRelated(related, reach)",

@@ -2,12 +2,12 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
 function ofOwner(name: string, filter: string, edit: Edit): Mutant {
-  const job = "integration/owner";
+  const job = "integration/access/owner";
   return { name: `owner: ${name}`, job, filter, edits: [edit] };
 }
 
 function ofFiles(name: string, edit: Edit): Mutant {
-  const job = "integration/router_files";
+  const job = "integration/access/router_files";
   return { name: `owner: ${name}`, job, edits: [edit] };
 }
 

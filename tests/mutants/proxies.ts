@@ -80,7 +80,7 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "behind a proxy: a 503 counts as a refusal",
-  job: "integration/unknown_outcomes",
+  job: "integration/pull/unknown_outcomes",
   edits: [{
     file: "lib/base/gateway.ts",
     from: "  503,\n",
@@ -88,7 +88,7 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "behind a proxy: a sink takes Linkerd's 400 for a bad record",
-  job: "connectors/function/writes",
+  job: "integration/functions/writes",
   filter: "while Linkerd",
   edits: [{
     file: "lib/connectors/shared/http/http_client.ts",
@@ -97,7 +97,7 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "behind a proxy: a function gets Linkerd's 404",
-  job: "connectors/function/writes",
+  job: "integration/functions/writes",
   filter: "while Linkerd",
   edits: [{
     file: "lib/functions/network_bundle.ts",
@@ -106,7 +106,7 @@ export const proxyMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "behind a proxy: an outage repeats the POST of a function",
-  job: "connectors/function/writes",
+  job: "integration/functions/writes",
   filter: "can still apply",
   edits: [{
     file: "lib/functions/network_bundle.ts",

@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.ts";
 export const recordMutants: readonly Mutant[] = [{
   name:
     "sink client forgets uncommitted records when a proxy resets its stream",
-  job: "integration/proxied_services",
+  job: "integration/net/proxied_services",
   filter: "carry more than nginx allows",
   edits: [{
     file: "clients/record_streams.ts",
@@ -29,7 +29,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "kit acks a record before its flush",
-  job: "integration/kit_flush",
+  job: "integration/sdk/kit_flush",
   filter: "a router acks only",
   edits: [{
     file: "lib/sdk/sink_service.ts",
@@ -38,7 +38,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "kit acks a record that the flush of another call has lost",
-  job: "integration/kit_flush",
+  job: "integration/sdk/kit_flush",
   filter: "the other callers",
   edits: [{
     file: "lib/sdk/sink_flush.ts",
@@ -47,7 +47,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "kit closes a sink without a flush of its last writes",
-  job: "integration/kit_flush",
+  job: "integration/sdk/kit_flush",
   filter: "needed no ack",
   edits: [{
     file: "lib/sdk/sink_flush.ts",
@@ -74,7 +74,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "service sends an empty record for data outside json",
-  job: "integration/same_result",
+  job: "integration/functions/same_result",
   filter: "give their results",
   edits: [{
     file: "lib/core/records/output_rules.ts",
@@ -101,7 +101,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "reset to a time hides what Redis deletes afterwards",
-  job: "connectors/redis/source",
+  job: "integration/redis/source",
   filter: "reset to a time",
   edits: [{
     file: "lib/connectors/redis/find_time.ts",
@@ -110,7 +110,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "reset to a time reports the old holes of NATS",
-  job: "connectors/nats/gaps",
+  job: "integration/nats/gaps",
   filter: "reset to a time",
   edits: [{
     file: "lib/connectors/nats/find_time.ts",
@@ -197,7 +197,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: client takes a used number for a repeat",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "both cures",
   edits: [{
     file: "clients/push_ledger.ts",
@@ -206,7 +206,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: client takes its own repeat for a used number",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "both cures",
   edits: [{
     file: "clients/push_ledger.ts",
@@ -215,7 +215,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: client fails a record whose ack was lost",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "ack was lost",
   edits: [{
     file: "clients/push_ledger.ts",
@@ -224,7 +224,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: a lost answer hides the used number of another producer",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "hides no record",
   edits: [{
     file: "lib/core/flow/admission/admission.ts",
@@ -233,7 +233,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: a lost answer hides a number that the client has used",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "hides no record",
   edits: [{
     file: "clients/sent_records.ts",
@@ -251,7 +251,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: a new record gets the key of a used number",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "only the same record",
   edits: [{
     file: "lib/core/flow/admission/source_session.ts",
@@ -260,7 +260,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: a dead letter forgets the checksum of its key",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "as a dead letter",
   edits: [{
     file: "lib/core/flow/admission/stage_entry.ts",
@@ -269,7 +269,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: a sidecar hands a record over without its checksum",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "a consumer behind",
   edits: [{
     file: "lib/core/flow/calls/relay_call.ts",
@@ -278,7 +278,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: fresh events take the numbers of a log",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "after fresh events",
   edits: [{
     file: "clients/fresh_events.ts",
@@ -287,7 +287,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: sidecar accepts a record that it drops",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "says so",
   edits: [{
     file: "lib/core/flow/acks/record_acks.ts",
@@ -296,7 +296,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: flow stores the offset of each fresh partition",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "several producers",
   edits: [{
     file: "lib/core/flow/acks/offset_committer.ts",
@@ -305,7 +305,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: flow drops a fresh event that another thread has overtaken",
-  job: "integration/producers",
+  job: "integration/producers/producers",
   filter: "out of order",
   edits: [{
     file: "lib/core/flow/admission/admission.ts",
@@ -314,7 +314,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "producers: client closes before its offset is stored",
-  job: "integration/producer_kills",
+  job: "integration/producers/producer_kills",
   edits: [{
     file: "clients/push_connection.ts",
     from: "await inTime(pushCloseMs, this.#pushing!);",
@@ -417,7 +417,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "buffer acknowledges a batch that NATS has stored in part",
-  job: "connectors/buffer/drivers",
+  job: "integration/buffer/drivers",
   filter: "buffer splits at max_payload",
   edits: [{
     file: "lib/connectors/shared/buffer/write.ts",
@@ -460,7 +460,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "sidecar lends its token to a caller",
-  job: "integration/sidecar_sources",
+  job: "integration/sidecar/sidecar_sources",
   filter: "does not gain",
   edits: [{
     file: "lib/sidecar/router_pass.ts",
@@ -469,7 +469,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "sidecar leaves records that one of two sinks has",
-  job: "integration/sidecar_sources",
+  job: "integration/sidecar/sidecar_sources",
   filter: "another stage has got",
   edits: [{
     file: "lib/sidecar/pod_sources.ts",
@@ -478,7 +478,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "sidecar stops in the middle of a call",
-  job: "integration/sidecar_sources",
+  job: "integration/sidecar/sidecar_sources",
   filter: "under a backlog",
   edits: [{
     file: "lib/sidecar/pod_sources.ts",
@@ -487,7 +487,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "once replaces a table although one source had no input",
-  job: "connectors/replace/once",
+  job: "integration/replace/once",
   filter: "only by all of its input",
   edits: [{
     file: "lib/router/once/replaced_tables.ts",
@@ -496,7 +496,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "replace gives a column the type of one night's values",
-  job: "connectors/replace/tables",
+  job: "integration/replace/tables",
   filter: "replace in ",
   edits: [{
     file: "lib/connectors/shared/sql/column_types.ts",
@@ -505,7 +505,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "replace takes no widening back",
-  job: "connectors/replace/tables",
+  job: "integration/replace/tables",
   filter: "replace in ",
   edits: [{
     file: "lib/connectors/sqlite/replace/tables.ts",
@@ -514,7 +514,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "two paths bring a producer's key to one service",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   edits: [{
     file: "lib/pipelines/plan/producer_keys.ts",
     from: "paths.meet(forks, at, overlapping.map((it) => it.at))",
@@ -522,7 +522,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "two pipelines bring a producer's key to one service",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   edits: [{
     file: "lib/pipelines/plan/shared_uses.ts",
     from: "...producerKeyNames(plan), ",
@@ -530,7 +530,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "two paths bring a producer's key to a pulled sink",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   edits: [{
     file: "lib/pipelines/plan/producer_keys.ts",
     from: "if (isPulled(config))",
@@ -538,7 +538,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a path behind a condition brings a producer's key again",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   edits: [{
     file: "lib/pipelines/plan/forks.ts",
     from: "Map.groupBy(edges, ",
@@ -546,7 +546,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the parts of a split share a key at a sink that states nothing",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   filter: "states nothing",
   edits: [{
     file: "lib/core/flow/calls/sink_call.ts",
@@ -555,7 +555,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "an edit adds a second path to a stored stage",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   filter: "a stored sink",
   edits: [{
     file: "lib/pipelines/plan/key_collisions.ts",
@@ -572,7 +572,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a producer's key changes at a stored stage",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   edits: [{
     file: "lib/pipelines/plan/key_collisions.ts",
     from: ".difference(storedIds)",
@@ -580,7 +580,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the successor of a pruned pipeline is refused for its keys",
-  job: "integration/shared_keys",
+  job: "integration/flow/shared_keys",
   edits: [{
     file: "lib/pipelines/plan/shared_uses.ts",
     from: "[pipelines.get(id), ...replaced]",

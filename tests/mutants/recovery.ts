@@ -78,9 +78,13 @@ export const recoveryMutants: readonly Mutant[] = [
     "replaces(clusterId, own.clusterId)",
     "false",
   ]),
-  mutant("is forgotten when an old member restarts", "integration/recover", [
-    "lib/router/recovery/start_recovery.ts",
-    "if (await wasReplaced(dataDir, store)) gate.onReplaced?.();",
-    "",
-  ]),
+  mutant(
+    "is forgotten when an old member restarts",
+    "integration/recovery/recover",
+    [
+      "lib/router/recovery/start_recovery.ts",
+      "if (await wasReplaced(dataDir, store)) gate.onReplaced?.();",
+      "",
+    ],
+  ),
 ];

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const refusalMutants: readonly Mutant[] = [{
   name: "refusals: postgres retries a trigger's own code",
-  job: "connectors/sql/refusals",
+  job: "integration/sql/refusals",
   filter: "postgres blames a row",
   edits: [{
     file: "lib/connectors/postgres/value_errors.ts",
@@ -12,7 +12,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: postgres blames rows for a used-up sequence",
-  job: "connectors/sql/refusals",
+  job: "integration/sql/refusals",
   filter: "postgres blames a row",
   edits: [{
     file: "lib/connectors/postgres/value_errors.ts",
@@ -29,7 +29,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: mysql blames rows for a broken trigger",
-  job: "connectors/sql/refusals",
+  job: "integration/sql/refusals",
   filter: "by the number",
   edits: [{
     file: "lib/connectors/mysql/faults.ts",
@@ -38,7 +38,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: mysql retries a trigger's own state",
-  job: "connectors/sql/refusals",
+  job: "integration/sql/refusals",
   filter: "by the number",
   edits: [{
     file: "lib/connectors/mysql/faults.ts",
@@ -47,7 +47,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: sqlite blames rows for a broken trigger",
-  job: "connectors/sql/refusals",
+  job: "integration/sql/refusals",
   filter: "totals are kept",
   edits: [{
     file: "lib/connectors/sqlite/database.ts",
@@ -56,7 +56,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: clickhouse retries an empty text",
-  job: "connectors/sql/refusals",
+  job: "integration/sql/refusals",
   filter: "clickhouse",
   edits: [{
     file: "lib/connectors/clickhouse/server.ts",
@@ -65,7 +65,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: elasticsearch blames documents for a missing routing",
-  job: "connectors/elasticsearch/mock_server",
+  job: "integration/elasticsearch/mock_server",
   filter: "missing routing",
   edits: [{
     file: "lib/connectors/elasticsearch/bulk_answer.ts",
@@ -74,7 +74,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: redis retries a record that can never fit",
-  job: "connectors/redis/redis",
+  job: "integration/redis/redis",
   filter: "above a limit",
   edits: [{
     file: "lib/connectors/redis/sink.ts",
@@ -83,7 +83,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: records are blamed for a target that does not fit",
-  job: "connectors/hosting/local_placeholders",
+  job: "integration/hosting/local_placeholders",
   filter: "does not fit",
   edits: [{
     file: "lib/connectors/shared/placeholders/target_writer.ts",
@@ -92,7 +92,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: the kit retries an invalid output",
-  job: "integration/bad_outputs",
+  job: "integration/sdk/bad_outputs",
   filter: "a transform of the kit refuses one record",
   edits: [{
     file: "lib/sdk/serve_transform.ts",
@@ -101,7 +101,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: the kit retries a payload that is no JSON",
-  job: "integration/bad_outputs",
+  job: "integration/sdk/bad_outputs",
   filter: "a transform of the kit refuses one record",
   edits: [{
     file: "lib/base/thrown_errors.ts",
@@ -110,7 +110,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: the kit retries the DataLoss of a batch",
-  job: "integration/bad_outputs",
+  job: "integration/sdk/bad_outputs",
   filter: "a writeBatch refuses one record",
   edits: [{
     file: "lib/sdk/call_errors.ts",
@@ -128,7 +128,7 @@ export const refusalMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "refusals: a wrong option blames a record",
-  job: "integration/wrong_options",
+  job: "integration/clients/wrong_options",
   edits: [{
     file: "lib/base/thrown_errors.ts",
     from: "if (isOfProgram(thrown)) return undefined;",

@@ -29,7 +29,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a backlog stays in its own pod while other pods are idle",
-  job: "integration/pod_replicas",
+  job: "integration/replicas/pod_replicas",
   filter: "another pod helps",
   edits: [{
     file: "lib/core/flow/stages/dispatcher.ts",
@@ -38,7 +38,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "the keys of a dead pod wait for routers that are away",
-  job: "integration/pod_replicas",
+  job: "integration/replicas/pod_replicas",
   filter: "keys of a dead replica",
   edits: [{
     file: "lib/sidecar/routing_table.ts",
@@ -55,7 +55,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a passed call is cut by the stop of its sidecar",
-  job: "integration/pod_replicas",
+  job: "integration/replicas/pod_replicas",
   filter: "shares records among pods",
   edits: [{
     file: "lib/sidecar/passed_calls.ts",
@@ -90,7 +90,7 @@ export const replicaMutants: readonly Mutant[] = [{
 }, {
   name:
     "a service that does not state any_order gets several batches at a time",
-  job: "integration/stated_limits",
+  job: "integration/replicas/stated_limits",
   filter: "states any_order",
   edits: [{
     file: "lib/core/replicas/replica.ts",
@@ -134,7 +134,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "once takes a reset of a proxy for the end of a source",
-  job: "integration/addresses",
+  job: "integration/addresses/addresses",
   filter: "is no end",
   edits: [{
     file: "lib/router/once/address_to_end.ts",
@@ -143,7 +143,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "once takes a slow query for the end of a source",
-  job: "integration/addresses",
+  job: "integration/addresses/addresses",
   filter: "is no end",
   edits: [{
     file: "lib/router/once/address_to_end.ts",
@@ -152,7 +152,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "once gives a source that repeats records only a moment",
-  job: "integration/addresses",
+  job: "integration/addresses/addresses",
   filter: "keeps its stream open",
   edits: [{
     file: "lib/router/once/address_to_end.ts",
@@ -161,7 +161,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a sink that has not answered GetCapacity gets no keys",
-  job: "integration/addresses",
+  job: "integration/addresses/addresses",
   filter: "too busy",
   edits: [{
     file: "lib/core/flow/calls/sink_call.ts",
@@ -170,7 +170,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "once ends at the first end of a source's stream",
-  job: "integration/addresses",
+  job: "integration/addresses/addresses",
   filter: "to its end",
   edits: [{
     file: "lib/router/once/address_to_end.ts",
@@ -179,7 +179,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a bound of a condition filters its record",
-  job: "integration/addresses",
+  job: "integration/addresses/addresses",
   filter: "bound of a condition",
   edits: [{
     file: "lib/core/topology/expressions/condition.ts",
@@ -188,7 +188,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a pull merges the records of two sources",
-  job: "integration/addresses",
+  job: "integration/addresses/addresses",
   filter: "two ids",
   edits: [{
     file: "lib/router/hosting/addresses/source_channel.ts",
@@ -206,7 +206,7 @@ export const replicaMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a stage leaves the pod with its state after one failed call",
-  job: "integration/kept_pod",
+  job: "integration/replicas/kept_pod",
   filter: "busy call",
   edits: [{
     file: "lib/core/flow/stages/kept_replica.ts",

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const resumeMutants: readonly Mutant[] = [{
   name: "stopped once works on through its queue",
-  job: "integration/once_resume",
+  job: "integration/once/once_resume",
   edits: [{
     file: "lib/router/once/once_run.ts",
     from: "flow.holdStages(id, held);",
@@ -11,7 +11,7 @@ export const resumeMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "stopped once has stored no offset of a service",
-  job: "integration/once_resume",
+  job: "integration/once/once_resume",
   edits: [{
     file: "lib/router/once/address_to_end.ts",
     from: "inTime(onceCommitMs, done)",

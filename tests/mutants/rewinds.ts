@@ -1,7 +1,7 @@
 /** Bugs of `keep` and `offsets reset --only`. */
 import type { Mutant } from "./mutant.ts";
 
-const onDisk = { job: "connectors/buffer/keep", filter: "keeps settled" };
+const onDisk = { job: "integration/buffer/keep", filter: "keeps settled" };
 const rewinds = "lib/sdk/cursors/rewind.ts";
 
 export const rewindMutants: readonly Mutant[] = [{
@@ -50,7 +50,7 @@ export const rewindMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "rewind loses its rest to a new buffer",
-  job: "connectors/pipelines/reset_only",
+  job: "integration/sources/reset_only",
   edits: [{
     file: "lib/pipelines/plan/edits/stage_effects.ts",
     from: "same && addsBuffer &&",

@@ -24,7 +24,7 @@ export const rolloutMutants: readonly Mutant[] = [{
     from: "this.#hide = secretHider(hidden);",
     to: "",
   }],
-  job: "integration/references",
+  job: "integration/access/references",
   filter: "gets the values of its config",
 }, {
   name: "rollouts: a sidecar gets a config with references",
@@ -49,7 +49,7 @@ export const rolloutMutants: readonly Mutant[] = [{
     from: "!window?.seen.has(low, high)",
     to: "!window",
   }],
-  job: "integration/source_ports",
+  job: "integration/hosting/source_ports",
   filter: "trace",
 }, {
   name: "rollouts: a case passes without the outputs of a transform",
@@ -58,7 +58,7 @@ export const rolloutMutants: readonly Mutant[] = [{
     from: "if (!standIn) noteUnstated(record);",
     to: "",
   }],
-  job: "connectors/commands/cases",
+  job: "integration/pipelines/cases",
   filter: "of any kind",
 }, {
   name: "rollouts: hash() changes its values",
@@ -75,7 +75,7 @@ export const rolloutMutants: readonly Mutant[] = [{
     from: "for (const source of sources) this.#keepPort(pipelineId, source);",
     to: "",
   }],
-  job: "integration/source_ports",
+  job: "integration/hosting/source_ports",
   filter: "a webhook",
 }, {
   name: "rollouts: apply returns before the port is open",
@@ -84,6 +84,6 @@ export const rolloutMutants: readonly Mutant[] = [{
     from: "...await closedPorts",
     to: "",
   }],
-  job: "integration/source_ports",
+  job: "integration/hosting/source_ports",
   filter: "a webhook",
 }];

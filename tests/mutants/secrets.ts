@@ -1,8 +1,8 @@
 /** Bugs that show a secret to the wrong caller, or send it in plain text. */
 import type { Mutant } from "./mutant.ts";
 
-const job = "integration/hidden_secrets";
-const logins = "connectors/sql/public_logins";
+const job = "integration/access/hidden_secrets";
+const logins = "integration/sql/public_logins";
 
 export const secretMutants: readonly Mutant[] = [{
   name: "secrets: a viewer reads a password",
@@ -74,7 +74,7 @@ export const secretMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a Deno that accepts forged certificates dials with TLS",
-  job: "integration/forged_certificates",
+  job: "integration/access/forged_certificates",
   filter: "no command",
   edits: [{
     file: "lib/base/certificate_check.ts",

@@ -1,7 +1,7 @@
 /** Bugs that let records reach a service that has taken the address of theirs. */
 import type { Edit, Mutant } from "./mutant.ts";
 
-const taken = "integration/taken_addresses";
+const taken = "integration/addresses/taken_addresses";
 const ofKit = "lib/sdk/own_calls";
 
 function mutant(name: string, job: string, filter: string, edit: Edit): Mutant {

@@ -42,7 +42,7 @@ export const setAsideMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "set aside: once says that a new run doubles no row of a plain table",
-  job: "integration/once_blocked",
+  job: "integration/once/once_blocked",
   edits: [{
     file: "lib/cli/commands/once/blocked_advice.ts",
     from: "facts.appends === false",

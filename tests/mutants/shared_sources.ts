@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const sharedSourceMutants: readonly Mutant[] = [{
   name: "shared sources: apply makes no joint call",
-  job: "integration/shared_sources",
+  job: "integration/sources/shared_sources",
   filter: "apply creates",
   edits: [{
     file: "lib/pipelines/apply/joint_calls.ts",
@@ -12,7 +12,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "shared sources: a deletion makes no joint call",
-  job: "integration/shared_sources",
+  job: "integration/sources/shared_sources",
   filter: "take several ids",
   edits: [{
     file: "lib/pipelines/apply/joint_client.ts",
@@ -21,7 +21,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "shared sources: the way out of a large edit leaves a reader running",
-  job: "integration/shared_sources",
+  job: "integration/sources/shared_sources",
   filter: "its way out loses nothing",
   edits: [{
     file: "lib/router/handlers/admin/edits/joint_entry.ts",
@@ -76,7 +76,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "shared sources: a reader pauses alone",
-  job: "integration/paused_readers",
+  job: "integration/sources/paused_readers",
   filter: "each way to pause",
   edits: [{
     file: "lib/pipelines/plan/paused_readers.ts",
@@ -85,7 +85,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "shared sources: a reader resumes alone",
-  job: "integration/paused_readers",
+  job: "integration/sources/paused_readers",
   filter: "each way to start",
   edits: [{
     file: "lib/pipelines/plan/paused_readers.ts",
@@ -94,7 +94,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "shared sources: a reader leaves without a gap",
-  job: "integration/paused_readers",
+  job: "integration/sources/paused_readers",
   filter: "leaves at once",
   edits: [{
     file: "lib/router/handlers/admin/edits/shared_readers.ts",
@@ -111,7 +111,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "shared sources: a restore lets a source read on",
-  job: "integration/paused_readers",
+  job: "integration/sources/paused_readers",
   filter: "restore",
   edits: [{
     file: "lib/router/handlers/cluster/restore_stop.ts",

@@ -1,11 +1,11 @@
 /** Bugs that let a table silently lose, change or repeat values. */
 import type { Mutant } from "./mutant.ts";
 
-const loads = "connectors/sql/table_loads";
-const rows = "connectors/sql/lost_rows";
-const values = "connectors/postgres/values";
+const loads = "integration/sql/table_loads";
+const rows = "integration/sql/lost_rows";
+const values = "integration/postgres/values";
 const stored = "stored/0e33c0539_tables";
-const clickHouse = "connectors/clickhouse/clickhouse";
+const clickHouse = "integration/clickhouse/clickhouse";
 
 function mutant(
   name: string,

@@ -1,7 +1,7 @@
 /** Bugs in the writes of `aggregate`. */
 import type { Mutant } from "./mutant.ts";
 
-const jobs = "connectors/aggregate";
+const jobs = "integration/aggregate";
 
 export const totalsMutants: readonly Mutant[] = [{
   name: "totals: a write goes without the ledger",

@@ -39,6 +39,6 @@ export const wholeMutants: readonly Mutant[] = bugs.map((
   [name, file, from, to],
 ) => ({
   name: `whole transactions ${name}`,
-  job: "connectors/mirror/kept_changes",
+  job: "integration/mirror/kept_changes",
   edits: [{ file: `lib/connectors/shared/mirror/whole/${file}.ts`, from, to }],
 }));

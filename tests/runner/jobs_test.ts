@@ -10,7 +10,8 @@ import { gateOf, jobsOf } from "./selection.ts";
 import {
   allTestFiles,
   jobOfFile,
-  testsOfConnector,
+  jobsNamed,
+  testsOfFeature,
   testsOfRouter,
   withCommands,
 } from "./test_files.ts";
@@ -108,7 +109,7 @@ Deno.test("a wrong line of the list is refused with its number", () => {
 Deno.test("the tests of each connector include its acceptance run", () => {
   for (const { name } of builtins) {
     assert(
-      testsOfConnector(name).includes(
+      testsOfFeature(name).includes(
         `tests/contract/connectors/${name}_test.ts`,
       ),
       name,
@@ -117,11 +118,30 @@ Deno.test("the tests of each connector include its acceptance run", () => {
 });
 
 Deno.test("a connector needs only its own servers", () => {
-  const serversOf = (name: string) => neededServers(...testsOfConnector(name));
+  const serversOf = (name: string) => neededServers(...testsOfFeature(name));
   assertEquals(serversOf("redis"), ["redis"]);
   assertEquals(serversOf("file"), []);
 });
 
 Deno.test("each layer of the router has tests, and they need no server", () => {
   assertEquals(neededServers(...testsOfRouter()), []);
+});
+
+Deno.test("each test of a whole system is in the folder of a feature", () => {
+  const ofSystems = files.filter((file) =>
+    file.startsWith("tests/integration/")
+  );
+  assert(ofSystems.length > 0);
+  assertEquals(ofSystems.filter((file) => file.split("/").length < 4), []);
+});
+
+Deno.test("one word chooses the tests of a feature in all layers, and no others", () => {
+  const chosen = testsOfFeature("dead_letters");
+  for (const layer of ["lib/core", "lib/router", "integration"]) {
+    const folder = `tests/${layer}/dead_letters/`;
+    assert(chosen.some((file) => file.startsWith(folder)), folder);
+  }
+  const run = jobsNamed(withCommands(jobs), ["dead_letters"])
+    .flatMap(({ command }) => command.match(/tests\/[\w/]+_test\.ts/g) ?? []);
+  assertEquals(new Set(run), new Set(chosen));
 });

@@ -1,6 +1,6 @@
 /**
  * Finds the servers that a test file needs. Tests reach a server through a module of
- * `tests/connectors/servers/`, and that module names its script: "run .ci/servers/redis". So the
+ * `tests/fixtures/servers/`, and that module names its script: "run .ci/servers/redis". So the
  * imports of a file say what it needs, and a test checks the list of jobs against them.
  */
 import { existsSync } from "node:fs";
@@ -34,7 +34,7 @@ function moduleAt(file: string): Module {
         .map((path) => join(dirname(file), path))
         // A test can have the text of a program with imports of its own.
         .filter((path) => path.startsWith("tests/") && existsSync(path)),
-      scripts: file.startsWith("tests/connectors/servers/")
+      scripts: file.startsWith("tests/fixtures/servers/")
         ? found(/run \.ci\/servers\/(\w+)/g)
         : [],
     };

@@ -4,7 +4,7 @@
  * process, and signals would reach all of them.
  */
 import { delimiter, dirname } from "node:path";
-import { serversFolder } from "../connectors/servers/server_program.ts";
+import { serversFolder } from "../fixtures/servers/server_program.ts";
 import { laneCountOf, nextJob, slowdownOf, thisMachine } from "./lanes.ts";
 import { jobSecondsMax } from "./limits.ts";
 import { isSkipped, type Result, resultLine, summaryOf } from "./report.ts";

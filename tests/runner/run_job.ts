@@ -5,7 +5,7 @@ import { open } from "node:fs/promises";
 import { stripVTControlCharacters } from "node:util";
 import { thisSystem } from "../../lib/base/platform.ts";
 import type { System } from "../../lib/base/systems.ts";
-import { findProgram } from "../connectors/servers/server_program.ts";
+import { findProgram } from "../fixtures/servers/server_program.ts";
 import { jobSecondsMax } from "./limits.ts";
 
 /** This variable names a folder that all jobs of a run share, until the run ends. */

@@ -29,11 +29,10 @@ export function jobOfFile(jobs: readonly Job[], file: string): Job | undefined {
     .sort((a, b) => b.name.length - a.name.length)[0];
 }
 
-/** The tests of one connector: its unit tests, its own folder, and its runs of the acceptance suite. */
-export function testsOfConnector(name: string): string[] {
+/** The tests of a feature or a connector: those in each folder with its name, and its runs of the acceptance suite. */
+export function testsOfFeature(name: string): string[] {
   return allTestFiles().filter((file) =>
-    file.startsWith(`tests/lib/connectors/${name}/`) ||
-    file.startsWith(`tests/connectors/${name}/`) ||
+    file.includes(`/${name}/`) ||
     file.startsWith("tests/contract/") && file.endsWith(`/${name}_test.ts`)
   );
 }
@@ -49,7 +48,7 @@ export function testsOfRouter(): string[] {
     /^tests\/raft\//,
     /^tests\/http2\//,
     /^tests\/handover\//,
-    /^tests\/integration\/router(_alone|_restart)?_test/,
+    /^tests\/integration\/router\/router(_alone|_restart)?_test/,
   ].flatMap((pattern) => matching(files, pattern));
 }
 
@@ -82,6 +81,25 @@ export function jobsFor(
     if (!job) throw new Error(`${files[0]} needs a job in tests/jobs.txt`);
     return { ...job, ...commandFor(files, args) };
   });
+}
+
+/**
+ * For each word, the job with that name. Or else each job with the word in its name, and the other tests
+ * of that feature, to which the jobs of their folders are cut down.
+ */
+export function jobsNamed(
+  jobs: readonly Runnable[],
+  words: readonly string[],
+): Runnable[] {
+  const names = jobs.map(({ name }) => name);
+  const features = words.filter((word) => !names.includes(word));
+  const whole = jobs.filter(({ name }) =>
+    words.includes(name) || features.some((word) => name.includes(word))
+  );
+  const covered = new Set<Job | undefined>(whole);
+  const others = [...new Set(features.flatMap(testsOfFeature))]
+    .filter((file) => !covered.has(jobOfFile(jobs, file)));
+  return [...whole, ...jobsFor(jobs, others, [])];
 }
 
 /** Most files need longer to load their modules than to run their tests, so they share one process. */

@@ -21,8 +21,8 @@ import {
   streamSources,
   unpackWritten,
 } from "../fixtures/releases/25c9b68/written.ts";
-import { natsMissing, NatsServer } from "../connectors/servers/nats.ts";
-import { redisMissing, RedisServer } from "../connectors/servers/redis.ts";
+import { natsMissing, NatsServer } from "../fixtures/servers/nats.ts";
+import { redisMissing, RedisServer } from "../fixtures/servers/redis.ts";
 
 Deno.test("a data directory of release 25c9b68 resumes, and its dead letters keep their keys", () =>
   inFolder(async (cwd) => {

@@ -20,12 +20,12 @@ import {
   WatchedRouter,
 } from "../fixtures/releases/25c9b68/watched_router.ts";
 import { until } from "../fixtures/time/until.ts";
-import { natsMissing, NatsServer } from "../connectors/servers/nats.ts";
+import { natsMissing, NatsServer } from "../fixtures/servers/nats.ts";
 import {
   pythonMissing,
   PythonServer,
-} from "../connectors/servers/python_server.ts";
-import { redisMissing, RedisServer } from "../connectors/servers/redis.ts";
+} from "../fixtures/servers/python_server.ts";
+import { redisMissing, RedisServer } from "../fixtures/servers/redis.ts";
 
 const missing = await releaseMissing("25c9b68");
 const shop = { id: "shop", source: "shop" };

@@ -23,15 +23,15 @@ import {
 } from "../fixtures/releases/25c9b68/resumed_sources.ts";
 import { watchedPipeline } from "../fixtures/releases/25c9b68/watched_router.ts";
 import { until } from "../fixtures/time/until.ts";
-import { kafkaMissing, KafkaServer } from "../connectors/servers/kafka.ts";
+import { kafkaMissing, KafkaServer } from "../fixtures/servers/kafka.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import {
   pythonMissing,
   PythonServer,
-} from "../connectors/servers/python_server.ts";
+} from "../fixtures/servers/python_server.ts";
 
 const missing = await releaseMissing("25c9b68");
 

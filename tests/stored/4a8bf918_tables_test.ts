@@ -11,13 +11,13 @@ import {
   withVersions,
 } from "../fixtures/releases/released_source.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { Moving } from "../connectors/cutover/moving.ts";
-import { MySqlMoving } from "../connectors/cutover/mysql_moving.ts";
-import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
+import { Moving } from "../integration/cutover/moving.ts";
+import { MySqlMoving } from "../integration/cutover/mysql_moving.ts";
+import { mysqlMissing, MySqlServer } from "../fixtures/servers/mysql.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import { testHalfMirror } from "./half_mirror.ts";
 
 const missing = postgresMissing ?? mysqlMissing("mysql") ??

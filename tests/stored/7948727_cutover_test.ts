@@ -14,13 +14,13 @@ import {
 } from "../fixtures/releases/released_source.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
-import { Moving } from "../connectors/cutover/moving.ts";
-import { MySqlMoving } from "../connectors/cutover/mysql_moving.ts";
-import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
+import { Moving } from "../integration/cutover/moving.ts";
+import { MySqlMoving } from "../integration/cutover/mysql_moving.ts";
+import { mysqlMissing, MySqlServer } from "../fixtures/servers/mysql.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 
 const missing = postgresMissing ?? mysqlMissing("mysql") ??
   await releaseMissing("7948727");

@@ -16,12 +16,12 @@ import {
   untilSound,
 } from "../fixtures/releases/watching.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
-import { natsMissing, NatsServer } from "../connectors/servers/nats.ts";
+import { mysqlMissing, MySqlServer } from "../fixtures/servers/mysql.ts";
+import { natsMissing, NatsServer } from "../fixtures/servers/nats.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 
 const missing = postgresMissing ?? natsMissing ?? mysqlMissing("mysql") ??
   await releaseMissing("7948727");

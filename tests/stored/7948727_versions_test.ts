@@ -10,7 +10,7 @@ import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import {
   OpenSearch,
   openSearchMissing,
-} from "../connectors/servers/opensearch.ts";
+} from "../fixtures/servers/opensearch.ts";
 
 testOrSkip(
   openSearchMissing ?? await releaseMissing("7948727"),

@@ -20,14 +20,14 @@ import {
 import { Hooks } from "../fixtures/releases/a257a774/hooks.ts";
 import { copyPhases, said, untilEqual } from "../fixtures/releases/watching.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { recipe } from "../connectors/cutover/applications.ts";
-import { MySqlMoving } from "../connectors/cutover/mysql_moving.ts";
-import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
+import { recipe } from "../integration/cutover/applications.ts";
+import { MySqlMoving } from "../integration/cutover/mysql_moving.ts";
+import { mysqlMissing, MySqlServer } from "../fixtures/servers/mysql.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
-import { mysqlSite, postgresSite } from "../connectors/upkeep/sites.ts";
+} from "../fixtures/servers/postgres.ts";
+import { mysqlSite, postgresSite } from "../integration/upkeep/sites.ts";
 
 testOrSkip(
   postgresMissing ?? mysqlMissing("mysql") ??

@@ -13,8 +13,8 @@ import {
   untilSound,
 } from "../fixtures/releases/watching.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { openSearchTarget } from "../connectors/mirror/stores.ts";
-import { openSearchMissing } from "../connectors/servers/opensearch.ts";
+import { openSearchTarget } from "../integration/mirror/stores.ts";
+import { openSearchMissing } from "../fixtures/servers/opensearch.ts";
 import { shopMissing, startShop } from "./shops.ts";
 
 testOrSkip(

@@ -10,11 +10,11 @@ import {
 } from "../fixtures/releases/released_source.ts";
 import { said } from "../fixtures/releases/watching.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { Moving, type Report } from "../connectors/cutover/moving.ts";
+import { Moving, type Report } from "../integration/cutover/moving.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 
 /** Only the switch copies the keyless table, and creates the identity. */
 const shop = `

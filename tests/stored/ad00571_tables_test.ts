@@ -15,7 +15,7 @@ import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import { shopMissing, startShop } from "./shops.ts";
 
 const tables = `

@@ -23,8 +23,8 @@ import { until } from "../fixtures/time/until.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
-import { SqliteFile } from "../connectors/sqlite/file.ts";
+} from "../fixtures/servers/postgres.ts";
+import { SqliteFile } from "../integration/sqlite/file.ts";
 
 const missing = postgresMissing ?? await releaseMissing("d4ace07");
 

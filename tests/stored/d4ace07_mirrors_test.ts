@@ -12,11 +12,11 @@ import {
 } from "../fixtures/releases/watching.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
-import { targets } from "../connectors/mirror/targets.ts";
+import { targets } from "../integration/mirror/targets.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import { testHalfMirror } from "./half_mirror.ts";
 
 const missing = postgresMissing ?? await releaseMissing("d4ace07");

@@ -19,17 +19,17 @@ import {
 import { said, untilEqual } from "../fixtures/releases/watching.ts";
 import { on } from "../fixtures/routers/chains.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
+import { mysqlMissing, MySqlServer } from "../fixtures/servers/mysql.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import {
   mysqlSite,
   postgresSite,
   type Site,
   sqliteSite,
-} from "../connectors/upkeep/sites.ts";
+} from "../integration/upkeep/sites.ts";
 
 async function takeTurns(
   { folder, released, present }: Versions,

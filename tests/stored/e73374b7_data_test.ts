@@ -11,7 +11,7 @@ import { lastRunOf } from "../../lib/router/hosting/stages/scheduled_sources.ts"
 import { openKvStore } from "../../lib/core/cluster/store/open_kv_store.ts";
 import { storedIdentity } from "../../lib/core/cluster/store/stored_identity.ts";
 import { remainsOf } from "../../lib/router/recovery/remains.ts";
-import { sqliteSite } from "../connectors/upkeep/sites.ts";
+import { sqliteSite } from "../integration/upkeep/sites.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { Nights } from "../fixtures/releases/e73374b7/nights.ts";

@@ -5,16 +5,16 @@ import {
   releaseMissing,
   withVersions,
 } from "../fixtures/releases/released_source.ts";
-import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
+import { mysqlMissing, MySqlServer } from "../fixtures/servers/mysql.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import {
   mysqlSite,
   postgresSite,
   sqliteSite,
-} from "../connectors/upkeep/sites.ts";
+} from "../integration/upkeep/sites.ts";
 
 testOrSkip(
   postgresMissing ?? mysqlMissing("mysql") ??

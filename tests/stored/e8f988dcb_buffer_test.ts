@@ -3,8 +3,8 @@
  * commit e8f988dcb wrote (see fixtures/releases/e8f988dcb/write.ts), and delivers the waiting and the kept records.
  */
 import { assertEquals } from "@std/assert";
-import { Shop } from "../connectors/disk/shop.ts";
-import { natsMissing, NatsServer } from "../connectors/servers/nats.ts";
+import { Shop } from "../integration/disk/shop.ts";
+import { natsMissing, NatsServer } from "../fixtures/servers/nats.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { keptInNats } from "../fixtures/releases/e8f988dcb/kept.ts";
 import { inWritten } from "../fixtures/releases/released_data.ts";

@@ -25,11 +25,11 @@ import {
   untilSound,
 } from "../fixtures/releases/watching.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { targets } from "../connectors/mirror/targets.ts";
-import { kafkaMissing } from "../connectors/servers/kafka.ts";
-import { openSearchMissing } from "../connectors/servers/opensearch.ts";
-import { postgresMissing } from "../connectors/servers/postgres.ts";
-import { pythonMissing } from "../connectors/servers/python_server.ts";
+import { targets } from "../integration/mirror/targets.ts";
+import { kafkaMissing } from "../fixtures/servers/kafka.ts";
+import { openSearchMissing } from "../fixtures/servers/opensearch.ts";
+import { postgresMissing } from "../fixtures/servers/postgres.ts";
+import { pythonMissing } from "../fixtures/servers/python_server.ts";
 import { type ShopKind, shopMissing, startShop } from "./shops.ts";
 
 const targetMissing: Record<string, string | undefined> = {

@@ -3,19 +3,19 @@ import { orderCount, shopTables } from "../fixtures/releases/half_copy.ts";
 import {
   createEveryType,
   insertEveryValue,
-} from "../connectors/mirror/all_types.ts";
-import { difference as mysqlDifference } from "../connectors/mirror/from_mysql/difference.ts";
-import { difference, type Target } from "../connectors/mirror/targets.ts";
+} from "../integration/mirror/all_types.ts";
+import { difference as mysqlDifference } from "../integration/mirror/from_mysql/difference.ts";
+import { difference, type Target } from "../integration/mirror/targets.ts";
 import {
   type Flavor,
   mysqlMissing,
   MySqlServer,
   numbersBelow,
-} from "../connectors/servers/mysql.ts";
+} from "../fixtures/servers/mysql.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 
 export type ShopKind = "postgres" | Flavor;
 

@@ -16,7 +16,7 @@ import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 
 const missing = postgresMissing ?? await releaseMissing("25c9b68");
 

@@ -9,7 +9,7 @@ import { readSource } from "../../lib/pack/package_files.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   lastRelease,

@@ -7,7 +7,7 @@ import { chain } from "../fixtures/releases/pipelines.ts";
 import { said } from "../fixtures/releases/watching.ts";
 import type { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { until } from "../fixtures/time/until.ts";
-import type { PostgresServer } from "../connectors/servers/postgres.ts";
+import type { PostgresServer } from "../fixtures/servers/postgres.ts";
 
 const roundNumbers = 20;
 const pauseMs = 300;

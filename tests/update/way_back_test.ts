@@ -25,7 +25,7 @@ import { until } from "../fixtures/time/until.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../connectors/servers/postgres.ts";
+} from "../fixtures/servers/postgres.ts";
 import { startDailySource } from "./connectors/daily_source.ts";
 import {
   type Load,

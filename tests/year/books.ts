@@ -1,5 +1,5 @@
 /** The table that drops repeats, and the payloads that it must have. */
-import type { PostgresServer } from "../connectors/servers/postgres.ts";
+import type { PostgresServer } from "../fixtures/servers/postgres.ts";
 import type { Source } from "./verdict.ts";
 
 /** The trigger also sees the rows that the primary key drops. */

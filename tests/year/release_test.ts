@@ -1,6 +1,6 @@
 /** Goal: the year can fail. Method: its steps run on release 4a8bf918, which loses data in four ways. */
 import { assertMatch } from "@std/assert";
-import { postgresMissing } from "../connectors/servers/postgres.ts";
+import { postgresMissing } from "../fixtures/servers/postgres.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { releaseMissing } from "../fixtures/releases/released_source.ts";

@@ -4,7 +4,7 @@
  */
 import { setTimeout } from "node:timers/promises";
 import type * as Kit from "@conveyor/grpc/connector";
-import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { PostgresServer } from "../fixtures/servers/postgres.ts";
 import { packageOf } from "../fixtures/releases/released_source.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
 import { until } from "../fixtures/time/until.ts";

@@ -1,8 +1,8 @@
 /** The jobs between Kafka and PostgreSQL. Each starts with a backlog. */
 import { assertEquals } from "@std/assert";
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
-import type { KafkaServer } from "../../connectors/servers/kafka.ts";
-import type { PostgresServer } from "../../connectors/servers/postgres.ts";
+import type { KafkaServer } from "../../fixtures/servers/kafka.ts";
+import type { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import {

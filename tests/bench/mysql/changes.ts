@@ -1,7 +1,7 @@
 /** A backlog of changes from MySQL to Kafka, in large transactions and in single rows. */
 import { assertEquals } from "@std/assert";
 import { print } from "../../../lib/base/platform.ts";
-import { KafkaServer } from "../../connectors/servers/kafka.ts";
+import { KafkaServer } from "../../fixtures/servers/kafka.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { watchTopic } from "../jobs/server_jobs.ts";
 import { applyLines } from "../jobs/watch.ts";

@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
 import { print } from "../../../lib/base/platform.ts";
-import { PostgresServer } from "../../connectors/servers/postgres.ts";
+import { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { amountOf } from "../jobs/orders.ts";

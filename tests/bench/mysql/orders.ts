@@ -3,7 +3,7 @@ import {
   type Flavor,
   MySqlServer,
   numbersBelow,
-} from "../../connectors/servers/mysql.ts";
+} from "../../fixtures/servers/mysql.ts";
 import { note } from "../jobs/orders.ts";
 
 export const columns =

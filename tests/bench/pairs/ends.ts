@@ -1,5 +1,5 @@
 /** The sources and the targets that `copy` offers. A way of transport carries one format. */
-import { python } from "../../connectors/servers/parquet_peers.ts";
+import { python } from "../../fixtures/servers/parquet_peers.ts";
 import { type Site, totals } from "./site.ts";
 
 /** Makes an input, and returns its words for `copy`. */

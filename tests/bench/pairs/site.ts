@@ -1,9 +1,9 @@
 /** The folder and the servers of the bench of pairs. Each server and each input is made at its first use. */
 import { assertEquals } from "@std/assert";
-import { KafkaServer } from "../../connectors/servers/kafka.ts";
-import { MinioServer } from "../../connectors/servers/minio.ts";
-import { MySqlServer } from "../../connectors/servers/mysql.ts";
-import { PostgresServer } from "../../connectors/servers/postgres.ts";
+import { KafkaServer } from "../../fixtures/servers/kafka.ts";
+import { MinioServer } from "../../fixtures/servers/minio.ts";
+import { MySqlServer } from "../../fixtures/servers/mysql.ts";
+import { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { columns, values } from "../big_table.ts";
 

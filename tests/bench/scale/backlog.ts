@@ -1,6 +1,6 @@
 /** A cluster reads a backlog from Kafka through a function, and writes the results to another topic. */
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
-import type { KafkaServer } from "../../connectors/servers/kafka.ts";
+import type { KafkaServer } from "../../fixtures/servers/kafka.ts";
 import { pause } from "../../../lib/base/pause.ts";
 import type { Pods } from "../../fixtures/routers/pods.ts";
 import { amountOf, checkNumbers, orders } from "../jobs/orders.ts";

@@ -7,7 +7,7 @@ import {
   readSource,
   sourceFiles,
 } from "../../../lib/pack/package_files.ts";
-import { serversFolder } from "../../connectors/servers/server_program.ts";
+import { serversFolder } from "../../fixtures/servers/server_program.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import type { CollectorBuilds } from "./collector.ts";
 

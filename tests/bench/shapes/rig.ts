@@ -1,7 +1,7 @@
 /** Runs a subject between a source and its services, each in its own process. */
 import { basename } from "node:path";
 import { assert, assertEquals } from "@std/assert";
-import { isListening } from "../../connectors/servers/server_program.ts";
+import { isListening } from "../../fixtures/servers/server_program.ts";
 import { Child } from "../../fixtures/process/child.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { percentile } from "../load.ts";

@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { pause } from "../../../lib/base/pause.ts";
 import { requestsKeptMax } from "../../../lib/core/cluster/consensus/request_table.ts";
-import { PostgresServer } from "../../connectors/servers/postgres.ts";
+import { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";

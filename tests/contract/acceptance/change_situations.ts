@@ -5,7 +5,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { connectorNamed } from "../../../lib/connectors/connectors.ts";
 import type { SinkDriver } from "../../../lib/connectors/shared/contract/contract.ts";
-import { Changes, unchanged } from "../../connectors/mirror/changes.ts";
+import { Changes, unchanged } from "../../integration/mirror/changes.ts";
 import {
   type DirectSink,
   openSink,

@@ -2,7 +2,7 @@
 import {
   pythonMissing,
   PythonServer,
-} from "../../connectors/servers/python_server.ts";
+} from "../../fixtures/servers/python_server.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";

@@ -1,7 +1,7 @@
 /** The buffer on the router's disk. In an outage, the folder of the buffers is not there. */
 import { diskWriter } from "../../../lib/connectors/disk/definition.ts";
 import { driver } from "../../../lib/connectors/disk/sink.ts";
-import { bufferFiles, headIn } from "../../connectors/disk/files.ts";
+import { bufferFiles, headIn } from "../../integration/disk/files.ts";
 import {
   bytesOf,
   openSink,
@@ -29,7 +29,7 @@ accept({
   source: {
     exempt: {
       "end of input":
-        "it needs a source before it: see tests/connectors/disk/commands_test.ts",
+        "it needs a source before it: see tests/integration/disk/commands_test.ts",
       "unreadable input": "the source does not read the payloads",
       "hidden secrets": "it has no option that is a text",
     },

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import {
   OpenSearch,
   openSearchMissing,
-} from "../../connectors/servers/opensearch.ts";
+} from "../../fixtures/servers/opensearch.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";

@@ -6,7 +6,7 @@ import {
   natsMissing,
   NatsServer,
   natsUsers,
-} from "../../connectors/servers/nats.ts";
+} from "../../fixtures/servers/nats.ts";
 import {
   bytesOf,
   openSink,
@@ -40,7 +40,7 @@ accept({
   source: {
     exempt: {
       "end of input":
-        "it needs a source before it: see tests/connectors/commands/once_test.ts",
+        "it needs a source before it: see tests/integration/once/servers_test.ts",
       "unreadable input": "the source does not read the payloads",
     },
     open(trial, server, { partitions = 1 }) {

@@ -1,9 +1,9 @@
 /** `kafka` against Apache Kafka. An outage cuts the network, because the broker restarts slowly. */
 import { Buffer } from "node:buffer";
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
-import { messagesOf as storedMessages } from "../../connectors/mirror/kafka.ts";
-import { kafkaMissing, KafkaServer } from "../../connectors/servers/kafka.ts";
-import { tlsFolder } from "../../connectors/servers/server_program.ts";
+import { messagesOf as storedMessages } from "../../integration/mirror/kafka.ts";
+import { kafkaMissing, KafkaServer } from "../../fixtures/servers/kafka.ts";
+import { tlsFolder } from "../../fixtures/servers/server_program.ts";
 import { accept } from "../acceptance/accept.ts";
 import type { Outage, Place } from "../acceptance/subject.ts";
 import { kafkaCopies } from "../mirrors/kafka.ts";

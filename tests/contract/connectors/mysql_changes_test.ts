@@ -3,7 +3,7 @@ import {
   flavors,
   mysqlMissing,
   MySqlServer,
-} from "../../connectors/servers/mysql.ts";
+} from "../../fixtures/servers/mysql.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 

@@ -4,7 +4,7 @@ import {
   natsMissing,
   NatsServer,
   natsUsers,
-} from "../../connectors/servers/nats.ts";
+} from "../../fixtures/servers/nats.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { chunksOf, rowOf } from "../acceptance/rows.ts";

@@ -6,7 +6,7 @@ import { WireWriter } from "../../../proto/wire_writer.ts";
 import {
   pythonMissing,
   PythonServer,
-} from "../../connectors/servers/python_server.ts";
+} from "../../fixtures/servers/python_server.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { accept } from "../acceptance/accept.ts";

@@ -2,8 +2,8 @@
 import {
   postgresMissing,
   PostgresServer,
-} from "../../connectors/servers/postgres.ts";
-import { postgres18Missing } from "../../connectors/servers/postgres18.ts";
+} from "../../fixtures/servers/postgres.ts";
+import { postgres18Missing } from "../../fixtures/servers/postgres18.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import {

@@ -2,8 +2,8 @@
  * `redis` against a Redis server. An outage is a crash of the server. With `-- cluster source sink`,
  * the same situations also run against a cluster, through a node that does not have the stream.
  */
-import { redisMissing, RedisServer } from "../../connectors/servers/redis.ts";
-import { RedisCluster } from "../../connectors/servers/redis_cluster.ts";
+import { redisMissing, RedisServer } from "../../fixtures/servers/redis.ts";
+import { RedisCluster } from "../../fixtures/servers/redis_cluster.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import type { Place, Subject } from "../acceptance/subject.ts";

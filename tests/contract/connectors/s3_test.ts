@@ -1,7 +1,7 @@
 /** `s3` against MinIO. An outage cuts the network. */
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
-import { minioMissing, MinioServer } from "../../connectors/servers/minio.ts";
+import { minioMissing, MinioServer } from "../../fixtures/servers/minio.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";

@@ -1,5 +1,5 @@
 /** `sqlite` on the local disk. In an outage, another connection holds the lock of the file. */
-import { SqliteFile } from "../../connectors/sqlite/file.ts";
+import { SqliteFile } from "../../integration/sqlite/file.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import {

@@ -5,8 +5,8 @@ import {
   compacted,
   type Message,
   messagesOf,
-} from "../../connectors/mirror/kafka.ts";
-import type { KafkaServer } from "../../connectors/servers/kafka.ts";
+} from "../../integration/mirror/kafka.ts";
+import type { KafkaServer } from "../../fixtures/servers/kafka.ts";
 import type { Copies } from "../acceptance/mirror_subject.ts";
 
 export function kafkaCopies(server: KafkaServer): Copies {

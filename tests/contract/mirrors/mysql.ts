@@ -3,7 +3,7 @@ import {
   type Flavor,
   mysqlMissing,
   MySqlServer,
-} from "../../connectors/servers/mysql.ts";
+} from "../../fixtures/servers/mysql.ts";
 import type {
   MirrorSource,
   SourceSchema,

@@ -1,6 +1,6 @@
 /** OpenSearch as the target of a mirror. */
 import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
-import type { OpenSearch } from "../../connectors/servers/opensearch.ts";
+import type { OpenSearch } from "../../fixtures/servers/opensearch.ts";
 import type { Copies, Texts } from "../acceptance/mirror_subject.ts";
 
 export function openSearchCopies(server: OpenSearch): Copies {

@@ -4,7 +4,7 @@ import type { TableName } from "../../../lib/connectors/shared/contract/contract
 import {
   postgresMissing,
   PostgresServer,
-} from "../../connectors/servers/postgres.ts";
+} from "../../fixtures/servers/postgres.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type {
   Copies,

@@ -2,7 +2,7 @@
 import { backup, DatabaseSync } from "node:sqlite";
 import type { TableName } from "../../../lib/connectors/shared/contract/contract.ts";
 import { identifier } from "../../../lib/connectors/shared/sql/clauses.ts";
-import type { SqliteFile } from "../../connectors/sqlite/file.ts";
+import type { SqliteFile } from "../../integration/sqlite/file.ts";
 import type { Copies } from "../acceptance/mirror_subject.ts";
 import type { Outage } from "../acceptance/subject.ts";
 

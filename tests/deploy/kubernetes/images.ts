@@ -1,6 +1,6 @@
 /** Builds the Dockerfile with Buildah, on a stand-in for Deno's image. Layers are kept between runs. */
 import { hash } from "node:crypto";
-import { serversFolder } from "../../connectors/servers/server_program.ts";
+import { serversFolder } from "../../fixtures/servers/server_program.ts";
 import { home, sh, succeeds } from "./programs.ts";
 
 export const buildah =

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { openSync } from "node:fs";
 import { text } from "node:stream/consumers";
-import { serversFolder } from "../../connectors/servers/server_program.ts";
+import { serversFolder } from "../../fixtures/servers/server_program.ts";
 
 export const home = `${serversFolder}/kubernetes`;
 export const kubeconfig = "/run/kubeconfig";

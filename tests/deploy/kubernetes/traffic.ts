@@ -3,7 +3,7 @@ import { request } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
 import type postgres from "postgres";
 import { stringify } from "yaml";
-import { PostgresServer } from "../../connectors/servers/postgres.ts";
+import { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { type Network, outside } from "./cluster.ts";
 

@@ -4,9 +4,9 @@
  */
 import { assertEquals } from "@std/assert";
 import { problemKinds } from "../../../lib/core/monitoring/problems/kinds.ts";
-import { postgresMissing } from "../../connectors/servers/postgres.ts";
-import { prometheusMissing } from "../../connectors/servers/prometheus.ts";
-import { redisMissing } from "../../connectors/servers/redis.ts";
+import { postgresMissing } from "../../fixtures/servers/postgres.ts";
+import { prometheusMissing } from "../../fixtures/servers/prometheus.ts";
+import { redisMissing } from "../../fixtures/servers/redis.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Site } from "./site.ts";

@@ -1,7 +1,7 @@
 /** Three routers, a database, and a Prometheus that watches the routers. */
 import { createHmac } from "node:crypto";
-import { PostgresServer } from "../../connectors/servers/postgres.ts";
-import { Prometheus } from "../../connectors/servers/prometheus.ts";
+import { PostgresServer } from "../../fixtures/servers/postgres.ts";
+import { Prometheus } from "../../fixtures/servers/prometheus.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import {

@@ -1,6 +1,6 @@
 /** Troubles of pipelines. Each has a pipeline of its own, so all can happen at once. */
 import { assertEquals } from "@std/assert";
-import { RedisServer } from "../../connectors/servers/redis.ts";
+import { RedisServer } from "../../fixtures/servers/redis.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { Site } from "./site.ts";
 

@@ -1,5 +1,5 @@
 /** Goal: `on_error` decides about a panic in Go, which ends the process. Method: a fault in the manual's sink. */
-import { go } from "../../connectors/servers/grpc_go.ts";
+import { go } from "../../fixtures/servers/grpc_go.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { failingHandlerSteps, plant, poison } from "./failing_handlers.ts";

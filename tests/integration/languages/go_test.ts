@@ -1,5 +1,5 @@
 /** Goal: services in Go need only the generated stubs. Method: the manual's services and commands. */
-import { go } from "../../connectors/servers/grpc_go.ts";
+import { go } from "../../fixtures/servers/grpc_go.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { runPage, weatherSteps } from "./weather_steps.ts";

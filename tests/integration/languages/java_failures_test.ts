@@ -1,5 +1,5 @@
 /** Goal: `on_error` decides about an uncaught exception in Java. Method: a fault in the manual's sink. */
-import { java } from "../../connectors/servers/grpc_java.ts";
+import { java } from "../../fixtures/servers/grpc_java.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { failingHandlerSteps, plant, poison } from "./failing_handlers.ts";

@@ -3,7 +3,7 @@
  * argument "long", Maven compiles the router's own API too.
  */
 import { assertStringIncludes } from "@std/assert";
-import { java } from "../../connectors/servers/grpc_java.ts";
+import { java } from "../../fixtures/servers/grpc_java.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { runPage, weatherSteps } from "./weather_steps.ts";

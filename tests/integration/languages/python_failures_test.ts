@@ -1,5 +1,5 @@
 /** Goal: `on_error` decides about an uncaught exception in Python. Method: a fault in the manual's sink. */
-import { python } from "../../connectors/servers/grpc_python.ts";
+import { python } from "../../fixtures/servers/grpc_python.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { failingHandlerSteps, plant, poison } from "./failing_handlers.ts";

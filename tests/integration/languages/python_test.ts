@@ -2,7 +2,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertStringIncludes, fail } from "@std/assert";
 import { serveSink } from "../../../lib/sdk/mod.ts";
-import { python } from "../../connectors/servers/grpc_python.ts";
+import { python } from "../../fixtures/servers/grpc_python.ts";
 import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
 import { Nginx, nginxMissing } from "../../fixtures/net/nginx.ts";
 import { assertTurnsAway } from "./own_name.ts";

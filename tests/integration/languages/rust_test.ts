@@ -1,7 +1,7 @@
 /** Goal: programs on tonic need only the generated stubs. Method: the manual's services and commands. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { RegistryClient } from "../../../clients/registry_client.ts";
-import { copyDependencies, rust } from "../../connectors/servers/grpc_rust.ts";
+import { copyDependencies, rust } from "../../fixtures/servers/grpc_rust.ts";
 import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
 import { opensslMissing } from "../../fixtures/net/authority.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";

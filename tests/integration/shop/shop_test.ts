@@ -10,7 +10,7 @@ import { creditTtlMs } from "../../../lib/core/limits.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../../connectors/servers/postgres.ts";
+} from "../../fixtures/servers/postgres.ts";
 import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../../fixtures/manual/page_blocks.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";

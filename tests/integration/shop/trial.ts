@@ -3,7 +3,7 @@ import { assertEquals, assertLess } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
 import type { Random } from "../../../lib/base/random.ts";
 import { creditTtlMs } from "../../../lib/core/limits.ts";
-import type { PostgresServer } from "../../connectors/servers/postgres.ts";
+import type { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { below } from "../../fixtures/wire/mutations.ts";
 import { type Customers, noteBytes } from "./customers.ts";

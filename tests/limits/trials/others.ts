@@ -5,7 +5,7 @@ import { elsewhere, type Trial } from "./trial.ts";
 const tests:
   readonly (readonly [file: string, title: string, limits: string])[] = [
     [
-      "integration/large_messages",
+      "integration/flow/large_messages",
       "one that never fits is rejected with the limit",
       "messageBytesMax",
     ],
@@ -40,17 +40,17 @@ const tests:
       "connectionCallsMin",
     ],
     [
-      "integration/function_sandbox",
+      "integration/functions/function_sandbox",
       "a function that never ends",
       "functionTimeoutMs",
     ],
     [
-      "integration/function_sandbox",
+      "integration/functions/function_sandbox",
       "a function that eats memory",
       "functionMemoryMib",
     ],
     [
-      "connectors/function/places",
+      "integration/functions/places",
       "the results behind a slow request are bounded",
       "functionKeptBytesMax",
     ],
@@ -65,22 +65,22 @@ const tests:
       "downloadSilenceMs",
     ],
     [
-      "connectors/file/writers",
+      "integration/file/writers",
       "the lines of an unseen writer arrive after a gap",
       "removedFileWatchMs",
     ],
     [
-      "connectors/file/writers",
+      "integration/file/writers",
       "only the newest removed files stay open",
       "removedFilesMax",
     ],
     [
-      "connectors/file/writers",
+      "integration/file/writers",
       "a large removed file stays open",
       "removedBytesMax",
     ],
     [
-      "connectors/s3/faults",
+      "integration/s3/faults",
       "an object at which the server keeps failing",
       "objectFailuresMax",
     ],
@@ -95,7 +95,7 @@ const tests:
       "openRequestBytesMax",
     ],
     [
-      "connectors/mysql/keyless",
+      "integration/mysql/keyless",
       "once fails at a large table",
       "mysqlKeylessRowsMax",
     ],
@@ -121,7 +121,7 @@ export const otherTrials: readonly Trial[] = [
   ...["queryOverlapMs", "queryOverlapRows"].map((limit) =>
     elsewhere(
       limit,
-      "connectors/query/situations",
+      "integration/query/situations",
       "a late row and a changed row of the overlap",
     )
   ),

@@ -8,11 +8,11 @@ import {
 } from "../../../lib/connectors/postgres/backfill/catalog_tables.ts";
 import { postgresSource } from "../../../lib/connectors/postgres/definition.ts";
 import { driver as redis } from "../../../lib/connectors/redis/sink.ts";
-import { Source } from "../../connectors/mysql/change_source.ts";
-import { sinkOptions } from "../../connectors/redis/trial.ts";
-import { MySqlServer } from "../../connectors/servers/mysql.ts";
-import { PostgresServer } from "../../connectors/servers/postgres.ts";
-import { RedisServer } from "../../connectors/servers/redis.ts";
+import { Source } from "../../integration/mysql/change_source.ts";
+import { sinkOptions } from "../../integration/redis/trial.ts";
+import { MySqlServer } from "../../fixtures/servers/mysql.ts";
+import { PostgresServer } from "../../fixtures/servers/postgres.ts";
+import { RedisServer } from "../../fixtures/servers/redis.ts";
 import {
   type DirectSink,
   openSink,

@@ -5,7 +5,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { said } from "../../fixtures/releases/watching.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { mysqlMissing, MySqlServer } from "../../connectors/servers/mysql.ts";
+import { mysqlMissing, MySqlServer } from "../../fixtures/servers/mysql.ts";
 import { applyUnique, assertUnique } from "./unique_keys.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 

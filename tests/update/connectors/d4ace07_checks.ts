@@ -6,7 +6,7 @@ import { globSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { said } from "../../fixtures/releases/watching.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { peers, peersMissing } from "../../connectors/servers/parquet_peers.ts";
+import { peers, peersMissing } from "../../fixtures/servers/parquet_peers.ts";
 import { applyUnique, assertUnique } from "./unique_keys.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 

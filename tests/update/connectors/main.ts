@@ -19,12 +19,12 @@ import {
   type RouterNode,
 } from "../../fixtures/routers/router_cluster.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { kafkaMissing, KafkaServer } from "../../connectors/servers/kafka.ts";
-import { natsMissing, NatsServer } from "../../connectors/servers/nats.ts";
+import { kafkaMissing, KafkaServer } from "../../fixtures/servers/kafka.ts";
+import { natsMissing, NatsServer } from "../../fixtures/servers/nats.ts";
 import {
   postgresMissing,
   PostgresServer,
-} from "../../connectors/servers/postgres.ts";
+} from "../../fixtures/servers/postgres.ts";
 import { unaryChecks } from "./e73374b7_checks.ts";
 import { totalChecks } from "./dbc4ea43_checks.ts";
 import { transactionChecks } from "./7948727_checks.ts";

@@ -1,6 +1,6 @@
 /** What a release adds to the program in main.ts. */
 import type { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
-import type { PostgresServer } from "../../connectors/servers/postgres.ts";
+import type { PostgresServer } from "../../fixtures/servers/postgres.ts";
 
 export interface Update {
   /** The commit from which the routers are updated. */

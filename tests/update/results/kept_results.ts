@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { dirname } from "node:path";
 import { filesAt, readSource } from "../../../lib/pack/package_files.ts";
-import type { PostgresServer } from "../../connectors/servers/postgres.ts";
+import type { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { builtOnce } from "../../fixtures/process/built_once.ts";
 import { packageOf } from "../../fixtures/releases/released_source.ts";
 import type { Results } from "./differences.ts";

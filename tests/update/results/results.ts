@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
-import type { PostgresServer } from "../../connectors/servers/postgres.ts";
+import type { PostgresServer } from "../../fixtures/servers/postgres.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { TextLineStream } from "../../fixtures/process/text_lines.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";

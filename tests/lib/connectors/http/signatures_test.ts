@@ -1,4 +1,4 @@
-/** The vendors' libraries are on the other side in tests/connectors/http/signatures_test.ts. */
+/** The vendors' libraries are on the other side in tests/integration/http/signatures_test.ts. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import {
   httpSink,

@@ -4,7 +4,7 @@ import { Code } from "../../../../lib/base/errors.ts";
 import { checkBatches } from "../../../../lib/connectors/kafka/batch_check.ts";
 import { batchAt } from "../../../../lib/connectors/kafka/message_format.ts";
 import { viewOf } from "../../../../lib/core/records/byte_writer.ts";
-import { readToEnd } from "../../../connectors/kafka/trial.ts";
+import { readToEnd } from "../../../integration/kafka/trial.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { Reading } from "../../../fixtures/drivers/direct_stage.ts";
 import { payloadsOf } from "../../../fixtures/drivers/open_reader.ts";

@@ -6,7 +6,7 @@ import {
 import { driver as mirror } from "../../../../lib/connectors/kafka/mirror/sink.ts";
 import { driver as sink } from "../../../../lib/connectors/kafka/sink.ts";
 import { driver as source } from "../../../../lib/connectors/kafka/source.ts";
-import { Changes } from "../../../connectors/mirror/changes.ts";
+import { Changes } from "../../../integration/mirror/changes.ts";
 import {
   openSink,
   optionsOf,

@@ -1,7 +1,7 @@
 /** The source at the error codes and the habits of real clusters. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { readToEnd } from "../../../connectors/kafka/trial.ts";
+import { readToEnd } from "../../../integration/kafka/trial.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { Reading } from "../../../fixtures/drivers/direct_stage.ts";
 import { payloadsOf } from "../../../fixtures/drivers/open_reader.ts";

@@ -1,4 +1,4 @@
-/** The errors that a test server cannot easily give. `tests/connectors/sql/refusals_test.ts` has the others. */
+/** The errors that a test server cannot easily give. `tests/integration/sql/refusals_test.ts` has the others. */
 import { assertEquals } from "@std/assert";
 import { isOfValues } from "../../../../lib/connectors/postgres/value_errors.ts";
 

@@ -1,4 +1,4 @@
-/** The exporter with a receiver that fails or hangs. tests/connectors/hosting/traces_test.ts has a real one. */
+/** The exporter with a receiver that fails or hangs. tests/integration/traces/hosted_stages_test.ts has a real one. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { systemScheduler } from "../../../../lib/base/scheduler.ts";

@@ -16,7 +16,7 @@ const exempt: Partial<Record<AdviceName, string>> = {
   source_failing: "the records have not arrived",
   source_starved:
     "its flags change no pipeline, and the tests of neighbours try them",
-  buffer_filling: "tests/connectors/disk/full_test.ts follows it",
+  buffer_filling: "tests/integration/disk/full_test.ts follows it",
   pushed_while_paused: "the tests of the dashboard's states follow it",
   room_short: "it has the same advice",
   file_refused: "it concerns a file, and no records",

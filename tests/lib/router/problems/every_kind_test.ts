@@ -105,7 +105,7 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   // `integration/limits` covers its finder.
   clients_refused: ({ is }) =>
     is.finder = () => [{ kind: "clients_refused", text: "The port is full" }],
-  // `integration/unbounded_http` covers its finder.
+  // `integration/net/unbounded_http` covers its finder.
   http_unbounded: ({ is }) =>
     is.finder = () => [{ kind: "http_unbounded", text: "It has no bound" }],
   table_left_out: (world) => world.storeTables({ ...table, phase: "left out" }),

@@ -4,7 +4,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { s3Source } from "../../../../../lib/connectors/s3/definition.ts";
 import { driver } from "../../../../../lib/connectors/s3/source.ts";
 import type { Reader } from "../../../../../lib/connectors/shared/contract/contract.ts";
-import { MockBucket } from "../../../../connectors/s3/mock_bucket.ts";
+import { MockBucket } from "../../../../integration/s3/mock_bucket.ts";
 import {
   optionsOf,
   Reading,

@@ -14,7 +14,7 @@ import type {
   TableWriter,
 } from "../../../../../lib/connectors/shared/mirror/target.ts";
 import type { Record } from "../../../../../proto/messages/common.ts";
-import { Changes, Tables } from "../../../../connectors/mirror/changes.ts";
+import { Changes, Tables } from "../../../../integration/mirror/changes.ts";
 import { batchOf } from "../../../../fixtures/drivers/batches.ts";
 import { stageOf } from "../../../../fixtures/drivers/direct_stage.ts";
 

@@ -10,7 +10,7 @@ import {
 import { schemaTypes } from "../../../../../lib/connectors/shared/formats/message_codec.ts";
 import { Faults } from "../../../../../lib/core/topology/faults.ts";
 import type { Record } from "../../../../../proto/messages/common.ts";
-import { tlsFolder } from "../../../../connectors/servers/server_program.ts";
+import { tlsFolder } from "../../../../fixtures/servers/server_program.ts";
 import {
   bytesOf,
   optionsOf,

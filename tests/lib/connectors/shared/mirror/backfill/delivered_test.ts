@@ -3,7 +3,7 @@ import { GtidSet } from "../../../../../../lib/connectors/mysql/binlog/gtid_set.
 import { primaryOf } from "../../../../../../lib/connectors/mysql/changes/gaps.ts";
 import type { ServerLog } from "../../../../../../lib/connectors/mysql/changes/server_log.ts";
 import { Delivered } from "../../../../../../lib/connectors/shared/mirror/backfill/delivered.ts";
-import { Memory } from "../../../../../connectors/mirror/memory.ts";
+import { Memory } from "../../../../../integration/mirror/memory.ts";
 
 /** The server has `has` transactions. Without `sent`, the router dies. */
 interface Read {

@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { SentTables } from "../../../../../../lib/connectors/shared/mirror/backfill/sent_tables.ts";
-import { Memory } from "../../../../../connectors/mirror/memory.ts";
+import { Memory } from "../../../../../integration/mirror/memory.ts";
 import { stageOf } from "../../../../../fixtures/drivers/direct_stage.ts";
 
 Deno.test("SentTables names a dropped table once, but no renamed, replaced or altered one", async () => {

@@ -9,7 +9,7 @@ import { TableWait } from "../../../../../../lib/connectors/shared/mirror/stops.
 import type { MirrorTarget } from "../../../../../../lib/connectors/shared/mirror/target.ts";
 import { mirrorWriter } from "../../../../../../lib/connectors/shared/mirror/writer.ts";
 import type { Record } from "../../../../../../proto/messages/common.ts";
-import { Changes } from "../../../../../connectors/mirror/changes.ts";
+import { Changes } from "../../../../../integration/mirror/changes.ts";
 import { batchOf } from "../../../../../fixtures/drivers/batches.ts";
 import { stageOf } from "../../../../../fixtures/drivers/direct_stage.ts";
 

@@ -4,9 +4,9 @@ import { sqliteSink } from "../../../../../../lib/connectors/sqlite/definition.t
 import { driver } from "../../../../../../lib/connectors/sqlite/mirror/store.ts";
 import type { StageContext } from "../../../../../../lib/connectors/shared/contract/contract.ts";
 import type { Record } from "../../../../../../proto/messages/common.ts";
-import { Changes } from "../../../../../connectors/mirror/changes.ts";
-import { Memory } from "../../../../../connectors/mirror/memory.ts";
-import { SqliteFile } from "../../../../../connectors/sqlite/file.ts";
+import { Changes } from "../../../../../integration/mirror/changes.ts";
+import { Memory } from "../../../../../integration/mirror/memory.ts";
+import { SqliteFile } from "../../../../../integration/sqlite/file.ts";
 import {
   openSink,
   optionsOf,

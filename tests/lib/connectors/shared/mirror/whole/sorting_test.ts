@@ -5,7 +5,7 @@ import {
   sortRecords,
 } from "../../../../../../lib/connectors/shared/mirror/whole/sorting.ts";
 import type { Record } from "../../../../../../proto/messages/common.ts";
-import { Changes } from "../../../../../connectors/mirror/changes.ts";
+import { Changes } from "../../../../../integration/mirror/changes.ts";
 import { batchOf } from "../../../../../fixtures/drivers/batches.ts";
 import { recordOf } from "../../../../../fixtures/drivers/direct_stage.ts";
 

@@ -1,7 +1,7 @@
 /** Goal: `aggregate` reads each record exactly, or says why it cannot. Method: SQLite shows the totals. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { openTotals } from "../../../../../connectors/aggregate/totals_sink.ts";
-import { startSqlite } from "../../../../../connectors/replace/databases.ts";
+import { openTotals } from "../../../../../integration/aggregate/totals_sink.ts";
+import { startSqlite } from "../../../../../integration/replace/databases.ts";
 import { bytesOf } from "../../../../../fixtures/drivers/direct_stage.ts";
 
 const byKey = { window: null, id: "idempotency_key" };

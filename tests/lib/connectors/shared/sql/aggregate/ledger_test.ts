@@ -4,11 +4,11 @@ import { identityKey } from "../../../../../../lib/core/flow/calls/idempotency_k
 import { viewOf } from "../../../../../fixtures/flow/record_buffers.ts";
 import { ByteWriter } from "../../../../../../lib/core/records/byte_writer.ts";
 import { PageFinder } from "../../../../../../lib/connectors/shared/sql/aggregate/pages.ts";
-import { openTotals } from "../../../../../connectors/aggregate/totals_sink.ts";
+import { openTotals } from "../../../../../integration/aggregate/totals_sink.ts";
 import {
   type Database,
   startSqlite,
-} from "../../../../../connectors/replace/databases.ts";
+} from "../../../../../integration/replace/databases.ts";
 import { recordOf } from "../../../../../fixtures/drivers/direct_stage.ts";
 
 const fixture = new URL(

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { numbers, range, Runs } from "../../../../../connectors/query/runs.ts";
-import { SqliteFile } from "../../../../../connectors/sqlite/file.ts";
+import { numbers, range, Runs } from "../../../../../integration/query/runs.ts";
+import { SqliteFile } from "../../../../../integration/sqlite/file.ts";
 
 // A long load stores several cursors a second, and the log of the metadata keeps them in memory.
 Deno.test("QueryReader resumes a whole result from a small cursor", async () => {
