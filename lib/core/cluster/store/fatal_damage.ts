@@ -20,7 +20,7 @@ export function hasFatalDamage(path: string): boolean {
   try {
     // SQLite would report a folder as a failing disk.
     if (!Deno.statSync(path).isFile) {
-      throw new Error("unable to open database file: it is not a file");
+      throw new Error("it is not a file");
     }
     using database = openDatabaseFile(
       path,

@@ -105,7 +105,7 @@ Deno.test("openKvStore() never suggests removing a file that is only temporarily
   await inMemoryDirectory(async (directory) => {
     await Deno.mkdir(`${directory}/raft.kv`);
     const said = await refusal(directory, "unusable");
-    assert(said.includes("raft.kv: unable to open database file"), said);
+    assert(said.includes("raft.kv: it is not a file"), said);
     assert(!said.includes("remove"), said);
   });
 });
