@@ -10,7 +10,11 @@ import { sourceKey } from "../../../lib/connectors/shared/source/source_key.ts";
 import { BatchBuilder } from "../../../lib/core/records/batch_builder.ts";
 import { check, LogbookClient } from "./client.ts";
 import { cursorForm, type LogbookOptions } from "./definition.ts";
-import { logbookIdleMs, logbookPageEntries } from "./limits.ts";
+
+/** Entries in one answer. The source asks again for the rest. */
+const logbookPageEntries = 1_000;
+/** After an empty answer, the source waits this long before it asks again. */
+const logbookIdleMs = 50;
 
 export const driver: SourceDriver<LogbookOptions> = {
   check,
