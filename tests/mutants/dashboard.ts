@@ -20,6 +20,13 @@ export const dashboardMutants: readonly Mutant[] = [
     "",
   ),
   mutant(
+    "a viewer gets the row that a mirror's target has refused",
+    "lib/core/net/access/service_words",
+    "lib/core/net/access/service_words.ts",
+    "isUsual ? wait : errorWithoutWords(wait)",
+    "wait",
+  ),
+  mutant(
     "another user gets the words with a call of routers",
     "integration/access/service_words",
     "lib/router/owner/owner_gate.ts",

@@ -3,8 +3,9 @@
 import {
   errorWithoutWords,
   troubleWithoutWords,
+  waitWithoutWords,
 } from "../../core/net/access/service_words.ts";
-import type { PipelineGraph, View } from "./types.ts";
+import type { MirrorRow, PipelineGraph, View } from "./types.ts";
 
 /** The view of services mixes errors with other texts, so it leaves out the words itself. */
 export function viewWithoutWords(view: View): View {
@@ -12,7 +13,11 @@ export function viewWithoutWords(view: View): View {
     case "overview":
       return { ...view, graphs: view.graphs.map(graphWithoutWords) };
     case "pipeline":
-      return { ...view, graph: graphWithoutWords(view.graph) };
+      return {
+        ...view,
+        graph: graphWithoutWords(view.graph),
+        mirrors: view.mirrors.map(mirrorWithoutWords),
+      };
     default:
       return view;
   }
@@ -28,4 +33,12 @@ function graphWithoutWords(graph: PipelineGraph): PipelineGraph {
     })),
   }));
   return { ...graph, stages };
+}
+
+function mirrorWithoutWords(mirror: MirrorRow): MirrorRow {
+  const rows = mirror.tables.rows.map((table) => ({
+    ...table,
+    waitsFor: waitWithoutWords(table.waitsFor),
+  }));
+  return { ...mirror, tables: { ...mirror.tables, rows } };
 }

@@ -6,6 +6,7 @@ import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { StageContext } from "../contract/contract.ts";
 import type { SourceTable } from "../../../core/records/table_change.ts";
+import { usualWaits } from "../../../core/records/table_waits.ts";
 import { type StoredWait, waitsName } from "./copy_report.ts";
 import { idOf } from "./migrations/descriptions.ts";
 import { tableLabel } from "./stops.ts";
@@ -49,7 +50,7 @@ export class Waits {
     reason?: string,
   ): Promise<void> {
     const { id, schema, name, origin } = table;
-    const waitsFor = reason ? `a fix: ${reason}` : "its copy";
+    const waitsFor = reason ? `a fix: ${reason}` : usualWaits.copy;
     if (reason && this.get(idOf(table))?.waitsFor !== waitsFor) {
       this.#stage.log.error(
         `Table ${tableLabel(table)} waits, and the others go on: ${reason}`,

@@ -32,6 +32,7 @@ import {
   knownPhrases,
   withoutQuotedNames,
 } from "../../monitoring/problems/usual_causes.ts";
+import { usualWaits } from "../../records/table_waits.ts";
 
 const note = "only an operator sees the whole error";
 
@@ -50,6 +51,12 @@ export function troubleWithoutWords(trouble: string): string {
   const [, place = "", code, message] = troubleForm.exec(trouble) ?? [];
   if (code === undefined) return errorWithoutWords(trouble);
   return message ? place + errorWithoutWords(message, code) : trouble;
+}
+
+/** `wait` is what a table of a mirror waits for. */
+export function waitWithoutWords(wait: string): string {
+  const isUsual = Object.values<string>(usualWaits).includes(wait);
+  return isUsual ? wait : errorWithoutWords(wait);
 }
 
 /** Their detail can be an error even if they have no code. */
@@ -95,6 +102,13 @@ function status(whole: PipelineStatus): PipelineStatus {
     stageStatuses: mapValues(whole.stageStatuses, stage),
     sidecarStatuses: mapValues(whole.sidecarStatuses, stage),
     lags: mapValues(whole.lags, lag),
+    mirrors: mapValues(whole.mirrors, (mirror) => ({
+      ...mirror,
+      tables: mirror.tables.map((table) => ({
+        ...table,
+        waitsFor: waitWithoutWords(table.waitsFor),
+      })),
+    })),
   };
 }
 

@@ -8,6 +8,7 @@ Deno.test("viewWithoutWords() leaves the code of each error in each graph", () =
     const view of [{ kind: "overview", graphs: [graph] }, {
       kind: "pipeline",
       graph,
+      mirrors: [{ tables: { rows: [{ waitsFor: "a fix: secret" }] } }],
     }]
   ) {
     const text = JSON.stringify(viewWithoutWords(view));

@@ -6,6 +6,7 @@
  * The abstract members are what a database supplies.
  */
 import { systemClock } from "../../../../base/clock.ts";
+import { usualWaits } from "../../../../core/records/table_waits.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { TableName } from "../../contract/contract.ts";
 import { chunkRetryMs, copyLateMs } from "../limits.ts";
@@ -120,7 +121,7 @@ export abstract class Copier<F extends Forms> {
   get waitsFor(): Wait | undefined {
     const step = this.step, waitsFor = this.#waitsFor;
     if (step && systemClock.monotonicMs() - step.beganMs > copyLateMs) {
-      return { waitsFor: "earlier changes to be read" };
+      return { waitsFor: usualWaits.changes };
     }
     return waitsFor ? { waitsFor, isBlocked: true } : undefined;
   }

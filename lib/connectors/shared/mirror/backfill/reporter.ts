@@ -1,6 +1,7 @@
 /** Reports how far a mirror is, also under backpressure. Only what the pipeline has settled counts. */
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
+import { usualWaits } from "../../../../core/records/table_waits.ts";
 import type {
   SourceEvent,
   StageMemory,
@@ -41,7 +42,7 @@ export interface ReportedTable extends TableName {
 
 export type Wait = Pick<TableReport, "waitsFor" | "isBlocked">;
 
-const forPipeline: Wait = { waitsFor: "the pipeline" };
+const forPipeline: Wait = { waitsFor: usualWaits.pipeline };
 const noWait: Wait = { waitsFor: "" };
 
 export class CopyReporter {
@@ -144,6 +145,6 @@ function tableReport(
     phase: isDone ? "following" : "queued",
     rowsCopied: 0,
     rowsEstimated: rows,
-    ...isDone ? noWait : running ? { waitsFor: "its turn" } : wait,
+    ...isDone ? noWait : running ? { waitsFor: usualWaits.turn } : wait,
   };
 }

@@ -4,7 +4,10 @@ import {
   troubleWithoutWords,
   wordFilterAt,
 } from "../../../../../lib/core/net/access/service_words.ts";
-import { registryService } from "../../../../../proto/services.ts";
+import {
+  adminService,
+  registryService,
+} from "../../../../../proto/services.ts";
 
 const note = "only an operator sees the whole error";
 
@@ -49,4 +52,19 @@ Deno.test("wordFilterAt() hides the health messages of a service", () => {
   );
   const shown = response.decode(bytes).services[0].health;
   assertEquals([shown.message, shown.components.db.message], [note, note]);
+});
+
+Deno.test("wordFilterAt() hides why a mirror's target has refused a row", () => {
+  const { path, response } = adminService.methods.getPipeline;
+  const tables = ["", "its turn", 'a fix: the row {"id":"ada"} violates check']
+    .map((waitsFor) => ({ waitsFor }));
+  const bytes = wordFilterAt(path)!(
+    response.encode({ status: { mirrors: { in: { tables } } } }),
+  );
+  const shown = response.decode(bytes).status.mirrors.in.tables;
+  assertEquals(shown.map(({ waitsFor }) => waitsFor), [
+    "",
+    "its turn",
+    `violates check (${note})`,
+  ]);
 });
