@@ -408,7 +408,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "integration/once/servers",
   edits: [{
     file: "lib/cli/commands/once/once_job.ts",
-    from: "run.requireWhole();",
+    from: "run.requireWhole((text) => onDirectory(dataDir, ids.text(text)));",
     to: "",
   }],
 }, {

@@ -2,6 +2,62 @@
 import type { Mutant } from "./mutant.ts";
 
 export const mirrorMutants: readonly Mutant[] = [{
+  name: "a renamed column passes a mirror's mask",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/connectors/shared/mirror/name_guard.ts",
+    from: "if (!held && !rename) return undefined;",
+    to: "if (!held) return undefined;",
+  }],
+}, {
+  name: "a gap or an edit confirms a new name",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/connectors/shared/mirror/name_guard.ts",
+    from: "waits.heldAs(table);",
+    to: "undefined;",
+  }],
+}, {
+  name: "an old confirmation counts for a later rename",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/connectors/shared/mirror/name_guard.ts",
+    from: "crypto.randomUUID()",
+    to: '""',
+  }],
+}, {
+  name: "a pattern confirms a new name",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/router/hosting/stages/mirror_names.ts",
+    from: "!hasWildcard(it)",
+    to: "it",
+  }],
+}, {
+  name: "a table that was renamed in a gap passes a mirror's mask",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/connectors/shared/mirror/name_guard.ts",
+    from: "gone.length === 0",
+    to: "true",
+  }],
+}, {
+  name: "a table with renames: copy passes a mirror's mask",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/connectors/shared/mirror/backfill/mirror_read.ts",
+    from: "await this.#sent.noteRenames(tables);",
+    to: "",
+  }],
+}, {
+  name: "kept changes have values under a new name",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/connectors/shared/mirror/whole/whole_transactions.ts",
+    from: "held.size === 0",
+    to: "true",
+  }],
+}, {
   name: "mirror from postgres undoes a change with an older row of its copy",
   job: "integration/postgres/copy_rules",
   edits: [{

@@ -183,9 +183,11 @@ export class OnceRun {
     for (const each of own) each.requireWhole();
   }
 
-  /** Throws if `read` has left out a table or a record, for which there is no dead letter. */
-  requireWhole(): void {
-    requireNoWaits(this.#waits);
+  /** Throws if `read` has left out a table or a record, for which there is no dead letter. `advised` adapts a command for a router. */
+  requireWhole(advised: (text: string) => string): void {
+    requireNoWaits(
+      this.#waits.map((it) => ({ ...it, waitsFor: advised(it.waitsFor) })),
+    );
     if (this.#sources.size === 0) return;
     requireNoneLeftOut(
       copyReports(this.#router.records.state, this.#pipeline.id),

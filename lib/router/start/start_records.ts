@@ -352,7 +352,7 @@ async function openTargets(
         stageId,
         peers.members,
       ),
-    feedOf: (stage: StageName): MirrorFeed =>
+    feedOf: (stage: StageName): Required<MirrorFeed> =>
       feedOf(host, replicated.state, stage),
     ...stageSurroundings(replicated),
     written: new WrittenTargets(replicated, nodeId, memoryOf),

@@ -101,6 +101,12 @@ testOrSkip(missing, "a function gets omitted values", async (t) => {
     );
     await arrival();
     assertEquals(warnings(), []);
+    const waits = async () =>
+      (await router.ctl("status", "omitted")).stdout.includes("left out");
+    await until(waits);
+    await router.ctl("recopy", "omitted", "posts");
+    await until(async () => !await waits());
+    assertEquals((await router.ctl("verify", "omitted")).code, 0);
   });
 
   /** The source of a disabled pipeline forgets that it has had a function. */

@@ -31,6 +31,7 @@ import { type Outcome, outcomeOf } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
 import { skippedRecords } from "./skipped_records.ts";
+import { Ids } from "../../../pipelines/plan/shown_ids.ts";
 import { firstPlan } from "../../../pipelines/plan/edits/renames.ts";
 
 /** It brings all services of a router, which a plain run does not load. */
@@ -181,7 +182,8 @@ export async function runJob(
     .then(options.onSettled)
     .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(async () => {
-      run.requireWhole();
+      const ids = Ids.showing(plan.config);
+      run.requireWhole((text) => onDirectory(dataDir, ids.text(text)));
       if (tables.results.length === 0 || run.counts.refused > 0) return;
       for await (const _ of letters.list()) return;
       if (Object.keys(await gaps()).length > 0) return;

@@ -130,6 +130,8 @@ export interface MirrorFeed {
   recopy(wanted: Recopy): Promise<readonly string[]>;
   /** False if a stage on the way can change the rows. */
   isDirect(): Promise<boolean>;
+  /** The tables that the mirror knows, and that its source no longer sends under their names. Empty if it is direct. */
+  goneTables?(): Promise<readonly string[]>;
   typeRules(): Promise<ReadonlyMap<string, TypeRule>>;
 }
 

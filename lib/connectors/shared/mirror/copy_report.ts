@@ -39,6 +39,8 @@ export interface StoredWait
   /** The record at which the table was last tried. */
   readonly origin: string;
   readonly position: string;
+  /** Set if an operator must confirm new names. It has a digest of them, and a random id for the confirmation. */
+  readonly hold?: string | undefined;
 }
 
 /** A text of a stage's memory without secrets. The status shows a report, which can quote the error of a server. */

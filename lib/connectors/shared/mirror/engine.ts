@@ -26,6 +26,7 @@ import {
   keptRows,
   presentRows,
 } from "./migrations/partitions.ts";
+import { NameGuard, NameWait } from "./name_guard.ts";
 import { requireOwnable } from "./owners.ts";
 import type { MirrorSession } from "./session.ts";
 import { cascadeWait, mirrorStop, tableLabel, TableWait } from "./stops.ts";
@@ -46,6 +47,7 @@ export interface RowPlace {
 }
 
 export class MirrorEngine {
+  readonly names: NameGuard;
   /** By the id of the table. `text` is the table's description when its copy was found. */
   readonly #copies = new Map<string, { text: string; copy: TableCopy }>();
   /** The tables of the present batch, by their names. */
@@ -64,6 +66,7 @@ export class MirrorEngine {
     readonly target: MirrorTarget,
   ) {
     this.#migrator = new Migrator(session, target);
+    this.names = new NameGuard(session, this.#migrator.descriptions);
   }
 
   /**
@@ -76,6 +79,7 @@ export class MirrorEngine {
     const skipped = new Set<string>();
     this.#hasLoaded = false;
     this.#tables.clear();
+    this.names.beginBatch();
     if (!waits.isEmpty) await waits.load();
     while (changes.index < batch.count) {
       const first = changes.index, { origin } = changes.moveTo(first).table;
@@ -121,6 +125,7 @@ export class MirrorEngine {
       await this.#load(next);
       if (notice?.kind !== "table") return false;
       if (waits.get(id) || !await this.#isDue(next, id)) return true;
+      if (await this.names.waitAt(table, notice)) return true;
       await this.#migrator.describeIfNew(next, notice);
       return await this.#migrator.isDue(next, notice);
     };
@@ -172,6 +177,9 @@ export class MirrorEngine {
           opened.clear();
         }
         if (notice?.kind === "table") {
+          const wait = await this.names.waitAt(table, notice);
+          if (wait && changes.index > first) break;
+          if (wait) throw wait;
           await migrator.describeIfNew(changes, notice);
           if (await migrator.isDue(changes, notice)) {
             if (changes.index > first) break;
@@ -394,7 +402,8 @@ export class MirrorEngine {
     }
     await this.#migrator.descriptions.keep(idOf(table));
     await waits.load();
-    await waits.add(table, position, error.reason);
+    const hold = error instanceof NameWait ? error.hold : undefined;
+    await waits.add(table, position, error.reason, hold);
     throw error;
   }
 }

@@ -5,6 +5,7 @@
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { StageContext } from "../contract/contract.ts";
+import { nameKey } from "../placeholders/table_patterns.ts";
 import type { SourceTable } from "../../../core/records/table_change.ts";
 import { usualWaits } from "../../../core/records/table_waits.ts";
 import { type StoredWait, waitsName } from "./copy_report.ts";
@@ -36,6 +37,19 @@ export class Waits {
     return this.#all.get(id);
   }
 
+  /** The waits for new names. */
+  get held(): readonly StoredWait[] {
+    return [...this.#all.values()].filter(({ hold }) => hold);
+  }
+
+  /** A gap gives a table another id, so its name counts too. */
+  heldAs(table: SourceTable): StoredWait | undefined {
+    const own = this.get(idOf(table));
+    return own?.hold
+      ? own
+      : this.held.find((it) => nameKey(it) === nameKey(table));
+  }
+
   async load(): Promise<void> {
     if (!this.#stage.memory) return;
     const stored = await this.#stored();
@@ -48,6 +62,7 @@ export class Waits {
     table: SourceTable,
     position: string,
     reason?: string,
+    hold?: string,
   ): Promise<void> {
     const { id, schema, name, origin } = table;
     const waitsFor = reason ? `a fix: ${reason}` : usualWaits.copy;
@@ -64,7 +79,11 @@ export class Waits {
       position,
       waitsFor,
       isBlocked: Boolean(reason),
+      hold,
     };
+    for (const earlier of hold ? this.held : []) {
+      if (nameKey(earlier) === nameKey(table)) this.#all.delete(idOf(earlier));
+    }
     this.#all.set(idOf(table), wait);
     await this.#save();
     this.#isNew = true;

@@ -26,13 +26,15 @@ import type { Plan } from "../../../pipelines/plan/plan.ts";
 import { resetSuffix } from "../../../pipelines/plan/checks/rewind_checks.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import { placedStep } from "../placement/placed_step.ts";
+import { withoutExcluded } from "./copy_reports.ts";
+import { confirmNames, goneTables } from "./mirror_names.ts";
 import { typeRules } from "./type_rules.ts";
 import type { GapState } from "./gap_checkpoints.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
 import { noPipeline } from "./replicated_gaps.ts";
 
-/** Sends rows again, and accepts the gaps that this mends. Returns the tables. */
+/** Sends rows again, confirms the new names of the named tables, and accepts the gaps that this mends. Returns the tables. */
 export async function recopy(
   host: ConnectorHost,
   plan: Plan,
@@ -41,6 +43,7 @@ export async function recopy(
 ): Promise<readonly string[]> {
   const { gaps } = host;
   if (wanted.keys) return await request(host, plan, wanted);
+  await confirmNames(host, plan, wanted.tables);
   const mended = mirrorStages(plan).union(feedIds(plan));
   const open = (await gaps.open(plan.config.id, "", signal))
     .filter(({ stageId }) => mended.has(stageId));
@@ -57,9 +60,10 @@ export async function recopy(
 /** The source of a sink, in the present version of its pipeline. */
 export function feedOf(
   host: ConnectorHost,
-  { pipelines }: GapState,
+  state: GapState,
   { pipelineId, stageId }: StageName,
-): MirrorFeed {
+): Required<MirrorFeed> {
+  const { pipelines } = state;
   const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
   const { path = [] } = pathsOf(plan, ({ id }) => id === stageId)[0] ?? {};
   const source = mirrorFeeds(plan).find((it) =>
@@ -72,6 +76,12 @@ export function feedOf(
       return await placedStep(host, plan, source, "recopy", wanted);
     },
     isDirect: () => Promise.resolve(isDirect(path)),
+    goneTables: async () => {
+      if (!source || isDirect(path)) return [];
+      const mirror = { pipelineId, stageId };
+      const gone = await goneTables(host, state, source, mirror);
+      return withoutExcluded(gone, path.at(-1)!);
+    },
     typeRules: () => Promise.resolve(typeRules(plan, stageId)),
   };
 }

@@ -81,7 +81,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly cursors: CursorStore;
   readonly gaps: ReplicatedGaps;
   readonly memoryOf: (stage: StageName) => Required<StageMemory>;
-  readonly feedOf?: (stage: StageName) => MirrorFeed;
+  readonly feedOf?: (stage: StageName) => Required<MirrorFeed>;
   readonly sinksBehind?: (stage: StageName) => SinksBehind;
   readonly keyOrigins?: (stage: StageName) => KeyOrigins | undefined;
   readonly written?: WrittenTargets;
@@ -274,6 +274,7 @@ export class RemoteDriver implements Tenant {
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
+      goneTables: () => host.feedOf!(stage).goneTables(),
       typeRules: () => host.feedOf!(stage).typeRules(),
       sinksBehind: () => host.sinksBehind!(stage),
       keyOrigins: () => host.keyOrigins!(stage),

@@ -276,6 +276,7 @@ export interface RouterCalls {
   /** As in `MirrorFeed`. */
   recopyFeed(wanted: Recopy): Promise<readonly string[]>;
   isFeedDirect(): Promise<boolean>;
+  goneTables(): Promise<readonly string[]>;
   typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;
   keyOrigins(): KeyOrigins | undefined;

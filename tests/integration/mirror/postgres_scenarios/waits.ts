@@ -99,6 +99,8 @@ export const waits: Scenarios = {
     await becomes(target, "select email from customers order by 1", ["1", "2"]);
     await source.unsafe(`alter table customers rename email to mail;
       insert into customers values (3, 'user', 'secret')`);
+    const confirmation = await trial.shown("copy the table, run: conveyor ");
+    await trial.ctl(...confirmation.split(" "));
     await trial.shown('renamed that column to "mail"');
     await source`update orders set id = id + 100`;
     await becomes(target, "select min(id) from orders", ["101"]);

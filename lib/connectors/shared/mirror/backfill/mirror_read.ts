@@ -134,6 +134,7 @@ export abstract class MirrorRead<F extends Forms> {
     const tables = [...marks.tables.values()], states = marks.states.splice(0);
     const place = commits.sending(this.placeAt(marks.position));
     marks.tables.clear();
+    await this.#sent.noteRenames(tables);
     await this.announce(tables, states[0]!.state, place);
     yield* this.#taken();
     const cursorAfter = (i: number): string =>

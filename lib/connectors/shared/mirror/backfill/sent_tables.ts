@@ -3,20 +3,21 @@ import type { Log } from "../../../../base/log.ts";
 import type { StageMemory, TableName } from "../../contract/contract.ts";
 import { unfollowedName } from "../copy_report.ts";
 import type { CopyProgress } from "./progress.ts";
+import type { CopiedTable } from "./records.ts";
 
 /** Copies that the status names because their source no longer sends them. It forgets the oldest. */
 const unfollowedTablesMax = 20;
 
 /** The name of the text in the memory of the stage. */
-const sentName = "sent";
+export const sentName = "sent";
 
 /** The stored form: `schema.table` by id. Later versions must read it. */
-type Names = Readonly<Record<string, string>>;
+export type SentNames = Readonly<Record<string, string>>;
 
 export class SentTables {
   readonly #log: Log;
   readonly #memory: StageMemory | undefined;
-  #text: string | undefined;
+  #names: SentNames | undefined;
   #followed: CopyProgress["tables"] | undefined;
 
   /** Without a memory, a table that goes between two reads is not noticed. */
@@ -31,9 +32,9 @@ export class SentTables {
     found: readonly (TableName & { readonly id: number })[],
   ): Promise<void> {
     if (tables === this.#followed) return;
-    const stored = this.#text ?? await this.#memory?.load(sentName) ?? "{}";
-    const before = Object.entries(JSON.parse(stored) as Names);
-    const now: Names = Object.fromEntries([
+    const stored = await this.#stored();
+    const before = Object.entries(stored);
+    const now: SentNames = Object.fromEntries([
       ...before.filter(([id]) => id in tables),
       ...found.map(({ id, schema, name }) => [id, `${schema}.${name}`]),
     ]);
@@ -47,12 +48,33 @@ export class SentTables {
         { table },
       );
     }
-    if (text !== stored) {
+    if (text !== JSON.stringify(stored)) {
       await this.#noteUnfollowed(left, taken);
       await this.#memory?.save(sentName, text);
     }
-    this.#text = text;
+    this.#names = now;
     this.#followed = tables;
+  }
+
+  /** A change can have a new name of its table before `follow` gets it. A mirror then must find the old name gone. */
+  async noteRenames(tables: readonly CopiedTable[]): Promise<void> {
+    const stored = await this.#stored();
+    const renamed = tables.filter(({ id, name }) =>
+      (stored[id] ?? name) !== name
+    );
+    if (renamed.length === 0) return;
+    const now = {
+      ...stored,
+      ...Object.fromEntries(renamed.map(({ id, name }) => [id, name])),
+    };
+    await this.#memory?.save(sentName, JSON.stringify(now));
+    this.#names = now;
+    this.#followed = undefined;
+  }
+
+  async #stored(): Promise<SentNames> {
+    this.#names ??= JSON.parse(await this.#memory?.load(sentName) ?? "{}");
+    return this.#names!;
   }
 
   async #noteUnfollowed(left: string[], sent: Set<string>): Promise<void> {

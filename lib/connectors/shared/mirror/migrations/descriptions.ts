@@ -96,8 +96,15 @@ export class Descriptions {
 
   /** The table whose copy has this name. */
   async holderOf(table: TableName, origin: string): Promise<Entry | undefined> {
+    const entry = await this.lastHolderOf(table);
+    return entry?.origin === origin ? entry : undefined;
+  }
+
+  /** The same for any origin. */
+  async lastHolderOf(table: TableName): Promise<Entry | undefined> {
     const id = await this.#load<string>(holderName(table));
-    const entry = id === undefined ? undefined : await this.get(id, origin);
+    if (id === undefined) return undefined;
+    const entry = await this.#load<Entry>(entryName(id));
     return entry && !entry.isReplaced &&
         nameKey(entry.description) === nameKey(table)
       ? entry

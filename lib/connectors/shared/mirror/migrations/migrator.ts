@@ -174,16 +174,8 @@ export class Migrator {
     step: MigrationStep,
   ): Promise<boolean> {
     const { table, notice } = changes, label = tableLabel(open!.table);
-    this.#session.stage.log.info("Migrating table", {
-      table: label,
-      step: step.kind,
-    });
-    const { log, feed } = this.#session.stage;
-    if (step.kind.startsWith("rename") && await feed?.isDirect() === false) {
-      log.warn(
-        `Table ${label} or one of its columns was renamed: a function that looks for the old name no longer changes these values`,
-      );
-    }
+    const { log } = this.#session.stage;
+    log.info("Migrating table", { table: label, step: step.kind });
     if (
       step.kind === "drop partition" && step.keepsRows && !step.partition.rows
     ) {

@@ -10,6 +10,7 @@ import { RowReader } from "../changes/rows.ts";
 import { ChangeCursor } from "../cursor.ts";
 import type { MirrorEngine } from "../engine.ts";
 import { mirrorBatchBytes, mirrorKeptPartBytes } from "../limits.ts";
+import { idOf } from "../migrations/descriptions.ts";
 import { KeptChanges } from "./kept_changes.ts";
 import type { PendingTransaction } from "./pending_transaction.ts";
 import { type Sorted, sortRecords } from "./sorting.ts";
@@ -43,6 +44,11 @@ export class WholeTransactions {
         await kept.load(changes);
         sorted = sortRecords(batch, origin, kept.open);
       }
+      const allowed = await this.#withoutHeld(changes, sorted.unfinished);
+      if (allowed) {
+        batch = allowed;
+        continue;
+      }
       await this.#follow(changes, sorted);
       for (const [i, reached] of sorted.lateCopies ?? []) {
         await lead.checkCopy(changes.moveTo(i), () => reached);
@@ -62,6 +68,27 @@ export class WholeTransactions {
   #meetsFence({ whole, unfinished, hasTableNotice }: Sorted): boolean {
     return !hasTableNotice && whole.length + unfinished.length > 0 &&
       this.#engine.session.waits.isEmpty;
+  }
+
+  /**
+   * Kept changes lie at the target, so they must have no values under a name that is not confirmed. Returns the
+   * batch without such changes, if it has any. The copy that ends the wait brings their rows.
+   */
+  async #withoutHeld(
+    changes: ChangeCursor,
+    unfinished: readonly number[],
+  ): Promise<BatchView | undefined> {
+    if (unfinished.length === 0) return undefined;
+    const ids = await this.#engine.names.unconfirmedIds();
+    if (ids.size === 0) return undefined;
+    const held = new Set(
+      unfinished.filter((i) => ids.has(idOf(changes.moveTo(i).table))),
+    );
+    if (held.size === 0) return undefined;
+    const { batch } = changes;
+    const others = Array.from({ length: batch.count }, (_, i) => i)
+      .filter((i) => !held.has(i));
+    return join(batch, [others], new ByteWriter());
   }
 
   async #follow(

@@ -5,6 +5,7 @@ import type {
   Writer,
 } from "../../../../../../lib/connectors/shared/contract/contract.ts";
 import { RowReader } from "../../../../../../lib/connectors/shared/mirror/changes/rows.ts";
+import { confirmationName } from "../../../../../../lib/connectors/shared/mirror/name_guard.ts";
 import { TableWait } from "../../../../../../lib/connectors/shared/mirror/stops.ts";
 import type { MirrorTarget } from "../../../../../../lib/connectors/shared/mirror/target.ts";
 import { mirrorWriter } from "../../../../../../lib/connectors/shared/mirror/writer.ts";
@@ -18,6 +19,7 @@ class Trial implements AsyncDisposable {
   /** What the target does in place of a line. */
   readonly answers = new Map<string, Error | "copy">();
   isDirect = true;
+  lanes = 1;
   readonly #changes = new Changes("");
   readonly #lines: string[] = [];
   #writer: Writer | undefined;
@@ -96,7 +98,8 @@ class Trial implements AsyncDisposable {
       ...{
         serverName: "",
         sharedWayOut: "",
-        labelOf: () => "",
+        lanes: this.lanes,
+        labelOf: ({ name }) => name,
         check: nothing,
         close: nothing,
       },
@@ -148,6 +151,7 @@ Deno.test("Migrator asks for a copy if the target wants one, or a function must 
     await trial.write(trial.notice("1", "a", "id x")),
     "add column a, ask a, fit a, commit",
   );
+  trial.isDirect = true;
   trial.answers.set("rename column a", "copy");
   assertEquals(
     await trial.write(trial.notice("1", "a", "id y")),
@@ -210,4 +214,35 @@ Deno.test("a mirror skips a table that waits, until its notice passes and its co
     "fit a, row a, fit b, row b, commit",
   );
   assertEquals(trial.texts.get("waits"), "[]");
+});
+
+Deno.test("behind a function, a renamed table waits for its confirmation, also in lanes", async () => {
+  for (const lanes of [1, 4]) {
+    await using trial = new Trial();
+    Object.assign(trial, { isDirect: false, lanes });
+    const batch = (columns: string, hasCopy = true) => [
+      ...[trial.notice("2", "b", "id"), trial.row()],
+      ...[trial.notice("3", "c", "id"), trial.row()],
+      ...[trial.notice("1", "a", columns, hasCopy), trial.row()],
+    ];
+    const linesOfA = async (records: Partial<Record>[]) => {
+      const lines = (await trial.write(...records)).split(", ");
+      assertEquals(lines.includes("row b") && lines.includes("row c"), true);
+      return lines.filter((line) => line.endsWith(" a")).join(", ");
+    };
+    assertEquals(await linesOfA(batch("id x")), "fit a, row a");
+    assertEquals(await linesOfA(batch("id y")), "");
+    assertEquals(await linesOfA(batch("id y", false)), "");
+    const confirm = () => {
+      const [wait] = JSON.parse(trial.texts.get("waits")!);
+      trial.texts.set(confirmationName(wait), wait.hold);
+    };
+    confirm();
+    assertEquals(await linesOfA(batch("id z", false)), "", "a further rename");
+    confirm();
+    assertEquals(
+      await linesOfA(batch("id z", false)),
+      "rename column a, fit a, row a",
+    );
+  }
 });
