@@ -6,7 +6,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "lib/cli/commands/copy/hidden_secrets",
   edits: [{
     file: "lib/cli/commands/copy/hidden_secrets.ts",
-    from: "urlWithSecret.test(text)",
+    from: "isAddress(value, type)",
     to: "false",
   }],
 }, {

@@ -13,6 +13,30 @@ export const secretMutants: readonly Mutant[] = [{
     to: "reach",
   }],
 }, {
+  name: "secrets: copy prints an option that is marked as secret",
+  job: "lib/cli/commands/copy/hidden_secrets",
+  edits: [{
+    file: "lib/cli/commands/copy/hidden_secrets.ts",
+    from: "return field?.secret",
+    to: 'return name === "password"',
+  }],
+}, {
+  name: "secrets: copy prints a setting of a PostgreSQL session",
+  job: "lib/cli/commands/copy/hidden_secrets",
+  edits: [{
+    file: "lib/connectors/postgres/login/parameters.ts",
+    from: 'name !== "search_path"',
+    to: "false",
+  }],
+}, {
+  name: "secrets: a viewer reads the query of a download",
+  job: "lib/connectors/secret_marks",
+  edits: [{
+    file: "lib/pipelines/plan/hidden_secrets.ts",
+    from: "...addresses, ",
+    to: "",
+  }],
+}, {
   name: "secrets: the dashboard shows a password to a viewer",
   job,
   edits: [{

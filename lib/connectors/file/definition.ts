@@ -52,6 +52,7 @@ import { headersField } from "../shared/http/http_options.ts";
 import { nameOption } from "../shared/placeholders/name_option.ts";
 import { filledIn, hasPlaceholder } from "../shared/placeholders/template.ts";
 import {
+  asAddress,
   choice,
   duration,
   flag,
@@ -120,7 +121,7 @@ const sourcePath = pathOption(text(
 
 const sourceOptions = group({
   path: required(
-    sourcePath,
+    asAddress(sourcePath, { mayBePath: true }),
     "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name. Under `once`, it can be a [pipe or URL](#pipes-and-downloads).",
   ),
   exclude: optional(

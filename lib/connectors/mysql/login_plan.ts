@@ -171,9 +171,17 @@ function none(): Parameters {
   return {};
 }
 
+function plain(text: string): string {
+  return text.toLowerCase().replace(/[-_\s]/g, "");
+}
+
+/** No other row of `meanings` has a secret, and a parameter without a row is refused. */
+export function isSecretParameter(name: string): boolean {
+  return plain(name) === "password";
+}
+
 function parameterOf(pair: string): Parameters {
   const [name, value] = /^([^=]*)=?(.*)$/s.exec(pair)!.slice(1).map(decoded);
-  const plain = (text: string) => text.toLowerCase().replace(/[-_\s]/g, "");
   const rows = meanings.filter(([names]) => names.test(plain(name!)));
   const row = rows.find(([, values]) => values.test(plain(value!)));
   if (row) return row[2](value!, name!);

@@ -4,6 +4,7 @@ import type { Facts } from "../shared/contract/facts.ts";
 import { tls } from "../shared/login/tls_option.ts";
 import { faultOf } from "../shared/login/url_fault.ts";
 import {
+  asAddress,
   checked,
   integer,
   optional,
@@ -13,14 +14,21 @@ import {
 } from "../shared/contract/option.ts";
 import { serverAt } from "../shared/contract/data_location.ts";
 import { hasReference } from "../shared/secrets/secret_references.ts";
-import { addressOf, type LoginPlan, loginPlanOf } from "./login_plan.ts";
+import {
+  addressOf,
+  isSecretParameter,
+  type LoginPlan,
+  loginPlanOf,
+} from "./login_plan.ts";
+
+const url = checked(text(), (url, path, faults) => {
+  const fault = !hasReference(url) && faultOf(loginPlanOf, url);
+  if (fault) faults.addDescription(path, fault);
+});
 
 export const serverFields = {
   url: required(
-    checked(text(), (url, path, faults) => {
-      const fault = !hasReference(url) && faultOf(loginPlanOf, url);
-      if (fault) faults.addDescription(path, fault);
-    }),
+    asAddress(url, { isSecretParameter }),
     '`mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`.',
   ),
   tls: optional(tls, "Requires TLS and verifies the server. `{}` is enough.", {

@@ -19,6 +19,7 @@ import {
   matcherOf,
 } from "../shared/placeholders/table_patterns.ts";
 import {
+  asAddress,
   checked,
   choice,
   flag,
@@ -55,6 +56,7 @@ import {
 } from "../shared/sql/replace/options.ts";
 import { postgresConnections } from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
+import { isSecretParameter } from "./login/parameters.ts";
 import { fittingFacts } from "./mirror/fitting.ts";
 import { targetFields } from "./mirror/options.ts";
 import type { Input } from "../shared/contract/input.ts";
@@ -72,7 +74,7 @@ const url = checked(text(), (url, path, faults) => {
 
 const server = {
   url: required(
-    url,
+    asAddress(url, { isSecretParameter }),
     '`postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`.',
   ),
   tls: optional(tls, "Requires TLS and verifies the server. `{}` is enough.", {

@@ -97,9 +97,10 @@ function typeOf(name: string): GroupType | undefined {
   if (!definition) return undefined;
   const entries = [definition.source, definition.sink, definition.lookup]
     .flatMap((spec) => Object.entries(spec?.options.type.fields ?? {}));
+  const addresses = entries.filter(([, { type }]) => type.address);
   const secrets = entries.filter(([, { secret }]) => secret);
   return {
     kind: "group",
-    fields: Object.fromEntries([...entries, ...secrets]),
+    fields: Object.fromEntries([...entries, ...addresses, ...secrets]),
   };
 }

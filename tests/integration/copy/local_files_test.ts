@@ -211,6 +211,9 @@ Deno.test("a wrong address fails at once, shows no password, and replaces nothin
     [`ftp://${login}/a.csv out.csv --replace`]: 64,
     [`a.csv b.csv postgres://${login}/shop`]: 64,
     [`out.csv postgres://${login}/shop --print`]: 0,
+    [`out.csv postgres://127.0.0.1/shop --print --write 'tls: { cert: "-----BEGIN a", key: "-----BEGIN hunter2" }'`]:
+      0,
+    "out.csv postgres://127.0.0.1/shop --print --write 'pasword: hunter2'": 64,
     "absent.csv out.csv --replace": 78,
     "out.csv a.db --data-dir state": 64,
   };

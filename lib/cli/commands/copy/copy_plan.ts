@@ -31,8 +31,8 @@ export async function planCopy(
   const { source, sink, ...rest } = copyOf(from, to, given);
   const copy = {
     ...rest,
-    source: { ...source, options: secrets.hide(source.options, "FROM") },
-    sink: { ...sink, options: secrets.hide(sink.options, "TO") },
+    source: { ...source, options: secrets.hide(source, "source") },
+    sink: { ...sink, options: secrets.hide(sink, "sink") },
   };
   for (const warning of new Set([from.warning, to.warning])) {
     if (warning) tell([warning, "Warning"]);

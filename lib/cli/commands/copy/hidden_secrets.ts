@@ -1,19 +1,22 @@
-/** Moves the passwords of options into variables. A file then shows none, and a run hides them in its messages. */
+/**
+ * Moves the secrets of options into variables. A file then shows none, and a run hides them in its messages. The
+ * marks in the connector's definition say what is secret.
+ *
+ *   tls: { key: "-----BEGIN …" }                 tls: { key: "${env:TO_KEY}" }
+ *   url: postgres://ada:s3cret@db/shop           url: ${env:TO_URL}
+ *   url: postgres://ada:s3cret@${env:DB}/shop    url: postgres://ada:${env:TO_ENCODED_PASSWORD}@${env:DB}/shop
+ */
+import { specOf } from "../../../connectors/connectors.ts";
+import type { OptionType } from "../../../connectors/shared/contract/option.ts";
+import { isAddress } from "../../../connectors/shared/secrets/hidden_texts.ts";
 import { hasReference } from "../../../connectors/shared/secrets/secret_references.ts";
+import {
+  hasUrlSecret,
+  replaceUrlSecrets,
+} from "../../../connectors/shared/secrets/url_secrets.ts";
 import { isMapping } from "../../../../clients/forms/short_forms.ts";
+import type { Stage } from "./copy_pipeline.ts";
 import type { Options } from "./source_options.ts";
-
-const secretName =
-  /password|passphrase|secret|token$|^authorization$|^cookie$|(customer|api)[_-]key$/i;
-/** Each server has its own name for the header with the token. */
-const plainHeader =
-  /^(accept(-.*)?|content-type|prefer|user-agent|.*-version)$/i;
-/** All of a web address behind "?" can be a signature. */
-const urlWithSecret =
-  /^https?:\/\/([^/]*@|.*\?)|^[\w+:]+:\/\/(.*:.*@|.*(pass|pwd|secret|token)\w*=)/is;
-
-const passwordInUrl =
-  /(?<=:\/\/(?:\$\{[^}]*\}|[^:/@$])*:)(?:[^/]+|(?!\d+\/)[^@]+)(?=@)|(?<=[?&][\w-]*(?:password|pwd|secret|token|api_?key|sig|signature)=)[^&]+/gi;
 
 export class HiddenSecrets {
   /** The variables that the environment lacks. */
@@ -30,50 +33,53 @@ export class HiddenSecrets {
     this.#addresses = addresses;
   }
 
+  /** Returns the options of the stage. An option that the connector lacks stays, because it is refused later. */
+  hide({ name, options }: Stage, role: "source" | "sink"): Options {
+    const type = specOf({ name, role })?.options.type;
+    const side = role === "source" ? "FROM" : "TO";
+    return this.#option(options, type, side) as Options;
+  }
+
   /** The name of a new variable begins with `side`. */
-  hide(options: Options, side: string, areHeaders = false): Options {
-    return Object.fromEntries(
-      Object.entries(options).map(([name, value]) => {
-        // These have the names of columns.
-        if (name === "types" || name === "columns") return [name, value];
-        if (isMapping(value)) {
-          return [name, this.hide(value, side, name === "headers")];
-        }
-        if (value === undefined) return [name, value];
-        const text = `${value}`;
-        if (urlWithSecret.test(text)) return [name, this.#url(text, side)];
-        const isSecret = areHeaders
-          ? !plainHeader.test(name)
-          : secretName.test(name);
-        if (!isSecret || hasReference(text)) return [name, value];
-        return [
-          name,
-          this.#reference(
-            text,
-            `${side}_${name.toUpperCase().replace(/\W/g, "_")}`,
-          ),
-        ];
-      }),
-    );
+  #option(value: unknown, type: OptionType | undefined, side: string): unknown {
+    if (type === undefined) return value;
+    if (typeof value === "string") {
+      return isAddress(value, type) ? this.#url(value, type, side) : value;
+    }
+    return mapItems(value, (each, name) => {
+      if ("item" in type) return this.#option(each, type.item, side);
+      const field = type.kind === "group" ? type.fields[name] : undefined;
+      return field?.secret
+        ? this.#secret(each, name, side)
+        : this.#option(each, field?.type, side);
+    });
+  }
+
+  /** Each value of a list or a mapping gets its own variable. */
+  #secret(value: unknown, name: string, side: string): unknown {
+    if (value === undefined || typeof value === "object") {
+      return mapItems(value, (each, key) => this.#secret(each, key, side));
+    }
+    if (hasReference(`${value}`)) return value;
+    const wanted = `${side}_${name.toUpperCase().replace(/\W/g, "_")}`;
+    return this.#reference(`${value}`, wanted);
   }
 
   /** The typed address stays one variable, without the parameters that were added to it. */
-  #url(url: string, side: string): string {
+  #url(url: string, { address = {} }: OptionType, side: string): string {
     const typed = this.#addresses.includes(url)
       ? url
       : this.#addresses.find((each) =>
         url.startsWith(`${each}?`) || url.startsWith(`${each}&`)
       ) ?? url;
-    const start = urlWithSecret.test(typed) && !hasReference(typed)
+    const start = hasUrlSecret(typed, address) && !hasReference(typed)
       ? this.#reference(typed, `${side}_URL`)
       : typed;
     // The value of a variable cannot refer to another one.
-    return (start + url.slice(typed.length)).replace(
-      passwordInUrl,
-      (text) =>
-        hasReference(text)
-          ? text
-          : this.#reference(text, `${side}_ENCODED_PASSWORD`),
+    return replaceUrlSecrets(
+      start + url.slice(typed.length),
+      address,
+      (text, part) => this.#reference(text, `${side}_ENCODED_${part}`),
     );
   }
 
@@ -92,4 +98,18 @@ export class HiddenSecrets {
     this.added.set(wanted, value);
     return wanted;
   }
+}
+
+/** Changes each item of a list or a mapping. Any other value stays. */
+function mapItems(
+  value: unknown,
+  change: (item: unknown, name: string) => unknown,
+): unknown {
+  if (Array.isArray(value)) {
+    return value.map((each, at) => change(each, `${at}`));
+  }
+  if (!isMapping(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [name, change(each, name)]),
+  );
 }

@@ -48,9 +48,9 @@ export async function peekedSource(
   if (address?.warning) call.note(`Warning: ${address.warning}`);
   const source = address ? sourceAt(address, flags) : await stageIn(call);
   const options = JSON.stringify(secrets.hide({
-    ...source.options,
-    ...readingOptions(given, address),
-  }, "FROM"));
+    name: source.name,
+    options: { ...source.options, ...readingOptions(given, address) },
+  }, "source"));
   const lists = !["table", "query"].some(flags.text) &&
     (!!address?.database || flags.texts("tables").length > 0);
   const connector = { name: source.name, role: "source", options } as const;

@@ -79,6 +79,9 @@ const withoutEffect = new Set([
 const unsupported =
   /^(service|requirepeer|sslcrl|sslcrldir|sslkeylogfile|sslidentity|scram_\w+_key|oauth_\w+)$/;
 
+/** The parameters that libpq treats as secrets. */
+const secrets = /^(password|sslpassword|scram_\w+_key|oauth_client_secret)$/;
+
 /** Other clients' spellings, by `name=value` or by name. */
 const spellings = new Map([
   ["requiressl=1", "sslmode=require"],
@@ -94,6 +97,16 @@ const spellings = new Map([
   ["ApplicationName", "application_name"],
   ["connectTimeout", "connect_timeout"],
 ]);
+
+/** True for a password, and for a setting of the session, in which an application can keep a key. */
+export function isSecretParameter(given: string, value: string): boolean {
+  const [name] = inLibpqWords(given, value);
+  if (secrets.test(name)) return true;
+  // The settings of an application have a dot: "-c app.key=s3cret".
+  if (name === "options") return /\w\.\w+=/.test(value);
+  return !Object.hasOwn(read, name) && !withoutEffect.has(name) &&
+    !unsupported.test(name) && name !== "search_path";
+}
 
 export interface Parameters {
   readonly known: { readonly [Name in keyof typeof read]?: string };

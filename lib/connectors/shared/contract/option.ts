@@ -25,7 +25,16 @@ export type OptionType = Shape & {
   readonly placeholders?: "record" | readonly string[];
   /** True if a text can stand for the mapping or the list. See `withShorthand`. */
   readonly hasShorthand?: true;
+  /** Set if the text is an address. See `asAddress`. */
+  readonly address?: AddressMark;
 };
+
+export interface AddressMark {
+  /** Gets a decoded parameter of the query. @default each is secret, because it can be a signature */
+  readonly isSecretParameter?: (name: string, value: string) => boolean;
+  /** True if a text without a scheme is the path of a file. */
+  readonly mayBePath?: true;
+}
 
 type Shape =
   | { readonly kind: "text" | "flag" }
@@ -138,6 +147,14 @@ export function secret<T>(field: Field<T>): Field<T> {
   };
 }
 
+/** Marks a URL or a `host:port`. Its server may be shown, but its login and its query can be secret. */
+export function asAddress<T>(
+  { type, read }: Option<T>,
+  address: AddressMark = {},
+): Option<T> {
+  return { type: { ...type, address }, read };
+}
+
 /** `parse` returns undefined for a value that breaks the rule. */
 export function parsed<T>(
   rule: string,
@@ -214,12 +231,12 @@ export function text(
 /** A URL with a host and one of these schemes. */
 export function url(...schemes: readonly string[]): Option<string> {
   const beginnings = schemes.map((scheme) => `${scheme}://`);
-  return text(
+  return asAddress(text(
     `must be a URL that begins with ${beginnings.join(" or ")}`,
     (text) =>
       beginnings.some((each) => text.startsWith(each)) &&
       URL.canParse(text) && new URL(text).hostname !== "",
-  );
+  ));
 }
 
 /**
@@ -232,12 +249,12 @@ export function hostOf(url: string, port = 80): string {
   return `${hostname}:${own || (protocol === "https:" ? 443 : port)}`;
 }
 
-export const address: Option<string> = text(
+export const address: Option<string> = asAddress(text(
   'must be an address such as "127.0.0.1:9092"',
   (text) =>
     /^(\[[\da-f:.]+\]|[\w.-]+):\d+$/i.test(text) &&
     URL.canParse(`tcp://${text}`),
-);
+));
 
 export function integer(min: number, max: number): Option<number> {
   return parsed(

@@ -6,6 +6,7 @@ import { loginConflict, loginFields } from "../login/login_option.ts";
 import { pem, tls } from "../login/tls_option.ts";
 import {
   address,
+  asAddress,
   checked,
   choice,
   type Field,
@@ -26,10 +27,10 @@ import {
 } from "../contract/data_location.ts";
 import { requestBytes, requestBytesMax } from "./limits.ts";
 
-export const httpUrl = text(
+export const httpUrl = asAddress(text(
   "must be a URL that begins with http:// or https:// and has no user or password",
   (text) => /^https?:\/\/[^/@?]+([/?]|$)/.test(text) && URL.canParse(text),
-);
+));
 
 export const headerName = text(
   "must be the name of a header",

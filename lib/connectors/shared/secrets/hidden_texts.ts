@@ -14,23 +14,26 @@ export const hiddenMark = "***";
 /** Stands for a reference, whose own colons and slashes must not count. */
 const placeholder = "\0";
 const scheme = /^\s*(?:jdbc:)?[a-z][\w+.-]*:\/\//i;
-/** These options are addresses even without a scheme, or if a reference has it. */
-const addressName = /^(\w+_)?url$|^(servers|nodes|endpoint)$/;
+
+/** True if the option is marked as an address, or if its text is a URL. */
+export function isAddress(text: string, { address }: OptionType): boolean {
+  if (scheme.test(text)) return true;
+  // A reference can have the scheme.
+  return address?.mayBePath ? /^\$\{.*\?/s.test(text) : address !== undefined;
+}
 
 /** `type` is undefined for an unknown option, which counts as a secret. */
 export function hiddenOptions(
   value: unknown,
   type: OptionType | undefined,
-  name = "",
 ): unknown {
   if (typeof value !== "object" || value === null) {
     if (type === undefined) return hiddenSecret(`${value}`);
-    const isUrl = typeof value === "string" &&
-      (addressName.test(name) || scheme.test(value));
+    const isUrl = typeof value === "string" && isAddress(value, type);
     return isUrl ? hiddenUrl(value) : value;
   }
   if (Array.isArray(value)) {
-    return value.map((each) => hiddenOptions(each, itemOf(type), name));
+    return value.map((each) => hiddenOptions(each, itemOf(type)));
   }
   return Object.fromEntries(
     Object.entries(value).map(([key, each]) => {
@@ -39,7 +42,7 @@ export function hiddenOptions(
       }
       const field = type.fields[key];
       const shown = field?.secret ? undefined : field?.type;
-      return [key, hiddenOptions(each, shown, key)];
+      return [key, hiddenOptions(each, shown)];
     }),
   );
 }
