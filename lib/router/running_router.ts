@@ -221,6 +221,8 @@ export class RunningRouter {
       ...options,
       ...node,
       own: services.own,
+      grpcUrl: () =>
+        listenerUrl(this.#addresses?.grpc ?? options.grpcAddr, node.useTls),
     });
     if (node.presence) started.add(node.presence).start();
     started.add(await becomeMember(options, metadata, signal));

@@ -13,6 +13,27 @@ function mutant(
 
 export const dashboardMutants: readonly Mutant[] = [
   mutant(
+    "a former login of a browser stays valid",
+    "lib/router/dashboard/logins",
+    "lib/router/dashboard/logins.ts",
+    "of idsIn(headers)) this",
+    "of idsIn(headers).slice(0, 1)) this",
+  ),
+  mutant(
+    "a cookie that has ended hides a login",
+    "lib/router/dashboard/logins",
+    "lib/router/dashboard/logins.ts",
+    ".find((each) => each !== undefined)",
+    ".at(0)",
+  ),
+  mutant(
+    "a typed token and a link set two cookies",
+    "integration/dashboard/one_login",
+    "lib/router/dashboard/logins.ts",
+    "loginMs, folderOf(page))",
+    "loginMs)",
+  ),
+  mutant(
     "a viewer gets the words of a service",
     "integration/access/service_words",
     "lib/core/net/access/roles.ts",

@@ -149,7 +149,7 @@ export class Dashboard {
       return respond(file.type, file.text, isStranger ? 401 : 200);
     }
     if (method === "GET" && pathname === linkPath) {
-      return toFirstPage(this.#logins.logInOnce(headers, query.text("code")));
+      return this.#openLink(headers, query.text("code"));
     }
     const route = `${method} ${pathname}`;
     if (!isRoute(route)) return undefined;
@@ -179,15 +179,22 @@ export class Dashboard {
     }
   }
 
+  /** For a used link, a browser gets the page, which says how to go on. */
+  #openLink(headers: Headers, code: string): Response {
+    const isBrowser = headers.get("accept")?.includes("text/html");
+    if (isBrowser && !this.#logins.hasCode(code)) return loginPage();
+    return toFirstPage(this.#logins.logInOnce(headers, code));
+  }
+
   async #serve(call: Call): Promise<Response> {
     const { route, headers, query, session } = call;
     switch (route) {
       case "GET /api/session":
         return json(session);
       case "POST /api/login":
-        return withCookie(this.#logins.logIn(headers));
+        return withCookie(this.#logins.logIn(headers, query.text("page")));
       case "POST /api/logout":
-        return withCookie(this.#logins.logOut(headers));
+        return withCookie(this.#logins.logOut(headers, query.text("page")));
       case "GET /api/live":
         return respond("text/event-stream", this.#live(call));
       case "GET /api/records":
@@ -317,15 +324,17 @@ function auditedSearch(search: string): string {
   return `?${parameters}`;
 }
 
-const ownersLogin = 'Log in with "conveyor dashboard"';
+function ownersLogin({ loginCommand }: Session): string {
+  return `Log in with "${loginCommand}"`;
+}
 
-function requireViewer({ mayRead, hasTokens }: Session): void {
-  if (mayRead) return;
+function requireViewer(session: Session): void {
+  if (session.mayRead) return;
   throw new ConveyorError(
     Code.Unauthenticated,
-    hasTokens
+    session.hasTokens
       ? "Log in with a token of the role viewer or operator"
-      : ownersLogin,
+      : ownersLogin(session),
   );
 }
 
@@ -336,7 +345,7 @@ function requireFileReader(session: Session): void {
     Code.PermissionDenied,
     session.hasTokens
       ? "Reading the file of a pipeline needs a login with the role viewer or operator"
-      : `${ownersLogin} to read the file of a pipeline`,
+      : `${ownersLogin(session)} to read the file of a pipeline`,
   );
 }
 
@@ -347,6 +356,8 @@ function requireOperator(session: Session): void {
     Code.PermissionDenied,
     session.hasTokens
       ? "Reading records, pausing pipelines and changing dead letters needs the role operator"
-      : `${ownersLogin} to read records, pause pipelines and change dead letters`,
+      : `${
+        ownersLogin(session)
+      } to read records, pause pipelines and change dead letters`,
   );
 }

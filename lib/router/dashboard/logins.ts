@@ -1,9 +1,13 @@
 /**
  * Decides what a browser may do. A browser logs in with a token or a link, and gets a cookie. The cookie is a random id and not
  * the token, as browsers send cookies to all ports of a host.
+ *
+ * A browser has one login. A typed token and a link set the same cookie, for the folder of the page. A browser can still
+ * send several cookies of that name, such as those of other paths. So a login or a logout ends each id of its request.
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { shellWord } from "../../base/option_words.ts";
 import type { Access } from "../../core/net/access/access.ts";
 import { readerRoles } from "../../core/net/access/roles.ts";
 import type { Caller } from "../../core/net/access/tokens_file.ts";
@@ -29,6 +33,8 @@ export interface LoginsParts {
   readonly httpAddr: string;
   /** The options of the gRPC port. */
   readonly grpc: { readonly tls?: { readonly clientCa?: string } | undefined };
+  /** The URL of the gRPC port, for a command on the router's machine. */
+  readonly grpcUrl: () => string;
   readonly clock: Clock;
 }
 
@@ -87,7 +93,9 @@ export class Logins {
   sessionOf(headers: Headers): Session {
     const { access, httpAddr, grpc } = this.#parts;
     const { hasTokens, isRequired } = access;
-    const token = this.#logins.tokenOf(this.#idIn(headers));
+    const token = idsIn(headers).map((id) => this.#logins.tokenOf(id))
+      .find((each) => each !== undefined);
+    const loginCommand = this.#command();
     const caller = token !== undefined &&
       (hasTokens ? access.callerOfToken(token) : owner);
     if (caller) {
@@ -96,6 +104,7 @@ export class Logins {
         name,
         ...only && { only: `${only}` },
         hasTokens,
+        loginCommand,
         mayRead: readerRoles.includes(role),
         mayReadFiles: readerRoles.includes(role),
         mayOperate: role === "operator",
@@ -112,23 +121,30 @@ export class Logins {
     return {
       name: undefined,
       hasTokens,
+      loginCommand,
       mayRead,
       mayReadFiles: false,
       mayOperate: false,
     };
   }
 
-  /** Logs in with the bearer token of the request. Returns the value of Set-Cookie. */
-  logIn(headers: Headers): string {
+  /** Logs in with the bearer token of the request. `page` is the path of the page in the browser. Returns the value of Set-Cookie. */
+  logIn(headers: Headers, page: string): string {
     const token = headers.get("authorization")?.replace(/^Bearer /i, "") ?? "";
     this.#requireReader(token);
-    return this.#cookie(headers, this.#logins.add(token), loginMs);
+    this.#end(headers);
+    const id = this.#logins.add(token);
+    return this.#cookie(headers, id, loginMs, folderOf(page));
   }
 
   /** The code of a link, for a caller of the gRPC port. Without tokens, that port has checked the caller. */
   newCode(token: string): string {
     if (this.#parts.access.hasTokens) this.#requireReader(token);
     return this.#codes.add(token);
+  }
+
+  hasCode(code: string): boolean {
+    return this.#codes.tokenOf(code) !== undefined;
   }
 
   /** Uses up the code of a link. Returns the value of Set-Cookie. */
@@ -138,16 +154,18 @@ export class Logins {
     if (token === undefined) {
       throw new ConveyorError(
         Code.Unauthenticated,
-        'Cannot log in: this link was used, or is too old. Run "conveyor dashboard" again',
+        `Cannot log in: this link was used, or is too old. Run "${this.#command()}" again`,
       );
     }
+    this.#end(headers);
+    // Without a path, the browser takes the folder of the link, which is that of the page.
     return this.#cookie(headers, this.#logins.add(token), loginMs);
   }
 
   /** Ends the login of the request. Returns the value of Set-Cookie. */
-  logOut(headers: Headers): string {
-    this.#logins.delete(this.#idIn(headers));
-    return this.#cookie(headers, "", 0);
+  logOut(headers: Headers, page: string): string {
+    this.#end(headers);
+    return this.#cookie(headers, "", 0, folderOf(page));
   }
 
   /** Ends the logins and links of revoked tokens for good, so that a line that is put back revives none. */
@@ -175,14 +193,24 @@ export class Logins {
     );
   }
 
-  #idIn(headers: Headers): string {
-    const start = `${cookieNameOf(headers)}=`;
-    return headers.get("cookie")?.split(/;\s*/).find((cookie) =>
-      cookie.startsWith(start)
-    )?.slice(start.length) ?? "";
+  /** With tokens, the command runs on any machine, and the router does not know the address for that one. */
+  #command(): string {
+    const { access, grpcUrl } = this.#parts;
+    return access.hasTokens
+      ? "conveyor dashboard"
+      : `conveyor dashboard --router ${shellWord(grpcUrl())}`;
   }
 
-  #cookie(headers: Headers, id: string, lastsMs: number): string {
+  #end(headers: Headers): void {
+    for (const id of idsIn(headers)) this.#logins.delete(id);
+  }
+
+  #cookie(
+    headers: Headers,
+    id: string,
+    lastsMs: number,
+    path?: string,
+  ): string {
     const { httpAddr, grpc } = this.#parts;
     const hasTls = grpc.tls !== undefined && !isLoopbackAddress(httpAddr);
     // A proxy can add TLS to a plain port.
@@ -190,6 +218,7 @@ export class Logins {
     return [
       `${cookieNameOf(headers)}=${id}`,
       `Max-Age=${lastsMs / 1_000}`,
+      ...path === undefined ? [] : [`Path=${path}`],
       "HttpOnly",
       "SameSite=Strict",
       ...isSecure ? ["Secure"] : [],
@@ -207,6 +236,18 @@ export function requireOwnOrigin(headers: Headers): void {
       quote(origin)
     }`,
   );
+}
+
+function idsIn(headers: Headers): string[] {
+  const start = `${cookieNameOf(headers)}=`;
+  return (headers.get("cookie") ?? "").split(/;\s*/)
+    .filter((cookie) => cookie.startsWith(start))
+    .map((cookie) => cookie.slice(start.length));
+}
+
+/** "/east" for the page "/east/". Only the browser knows the prefix of a proxy. The path of a cookie can have no ";". */
+function folderOf(page: string): string {
+  return /^(\/[!-:<-~]*)\//.exec(page)?.[1] ?? "/";
 }
 
 /** The name has the port, so that routers or tunnels on one host do not replace each other's cookie. */

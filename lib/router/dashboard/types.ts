@@ -13,6 +13,8 @@ export interface Session {
   readonly mayOperate: boolean;
   /** True if the router has tokens to log in with. */
   readonly hasTokens: boolean;
+  /** The command that prints a link. Without tokens, it must run on the router's machine. */
+  readonly loginCommand: string;
 }
 
 /** One event of the live stream. It replaces the one before. */

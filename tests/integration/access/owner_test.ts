@@ -410,7 +410,7 @@ test("the dashboard shows records only after a link, which logs in once", async 
   const closed = ["letters", "download", "errors", "file", "records"];
   for (const route of closed) {
     const said = await get(`/api/${route}?pipeline=payroll&stage=s1`);
-    assertMatch(said, /^403 Log in with "conveyor dashboard"/);
+    assertMatch(said, /^403 Log in with "conveyor dashboard --router \S+"/);
   }
   assertMatch(await get("/api/session"), /"mayRead":true/);
 

@@ -18,6 +18,10 @@ interface Live {
   refusal?: string;
   /** True if the login has ended without a logout: by its age, a restart, or the end of its token. */
   hasLoginEnded?: boolean;
+  /** Why the last logout has not ended the login. */
+  logoutFailure?: string;
+  /** True if the page was opened by a link that no longer logs in. */
+  isLinkUsed?: boolean;
   /** True if the tab was hidden since the last frame, which can then be hours old. */
   wasHidden?: boolean;
 }
@@ -68,9 +72,15 @@ export async function connect(): Promise<void> {
 
 /** Ends the login, which is then no news to the user. */
 export async function logOut(): Promise<void> {
-  await call("logout", {}, { method: "POST" }).catch(() => {});
+  const page = location.pathname;
+  const failure = await call("logout", { page }, { method: "POST" })
+    .then(() => undefined, (error: Error) => error.message);
   await connect();
   live.hasLoginEnded = false;
+  // A login that had ended before is refused a logout.
+  if (failure === undefined || live.session?.name === undefined) {
+    delete live.logoutFailure;
+  } else live.logoutFailure = failure;
   changed();
 }
 
@@ -81,6 +91,8 @@ function begin(session: Session): void {
     // The frame can have what only the earlier rights allow.
     delete live.frame;
     delete live.refusal;
+    delete live.logoutFailure;
+    if (live.session !== undefined) live.isLinkUsed = false;
     live.isLost = false;
   }
   if (!session.mayRead) live.isLost = false;

@@ -1,6 +1,6 @@
 /** Logs in with a token, and logs out. The page does not keep the token. */
 import type { Session } from "../types.ts";
-import { call, changed, connect, logOut } from "./connection.ts";
+import { call, changed, connect, live, logOut } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { empty, notice } from "./widgets.ts";
 
@@ -9,13 +9,53 @@ let isOpen = false;
 let refusal = "";
 
 /** The end of a sentence that begins with what the user wants to do. */
-export function loginStep(session: Session | undefined): string {
-  return session?.hasTokens
+export function loginStep(session: Session | undefined): Child {
+  if (session === undefined) return false;
+  return session.hasTokens
     ? "log in as an operator."
-    : 'log in with the command "conveyor dashboard".';
+    : ["log in: ", commandStep(session)];
 }
 
-export function loginButton({ name, hasTokens, mayRead }: Session): Child {
+function commandStep({ hasTokens, loginCommand }: Session): Child {
+  return [
+    "run ",
+    h("code", {}, loginCommand),
+    !hasTokens && " on the router's machine",
+    ", and open its link.",
+  ];
+}
+
+/** The router answers a link with the page only if the link does not log in. */
+export function noteUsedLink(): void {
+  if (!location.pathname.endsWith("/login")) return;
+  live.isLinkUsed = true;
+  history.replaceState(null, "", `./${location.hash}`);
+}
+
+export function loginNotices(session: Session): Child {
+  const { hasLoginEnded, isLinkUsed, logoutFailure } = live;
+  const step = [
+    session.hasTokens ? "To log in, type a token, or " : "To log in, ",
+    commandStep(session),
+  ];
+  return [
+    hasLoginEnded && notice("warn", "Your login has ended. ", step),
+    isLinkUsed && notice(
+      "warn",
+      "This link was used, or is too old. ",
+      session.name === undefined
+        ? step
+        : `You are still logged in as ${session.name}.`,
+    ),
+    logoutFailure !== undefined && notice(
+      "bad",
+      'You may still be logged in. Press "Log out" again. ',
+      logoutFailure,
+    ),
+  ];
+}
+
+export function loginButton({ name, mayRead }: Session): Child {
   if (name !== undefined) {
     return h("button", { onclick: logOut }, `Log out ${name}`);
   }
@@ -23,15 +63,17 @@ export function loginButton({ name, hasTokens, mayRead }: Session): Child {
     isOpen = !isOpen;
     changed();
   };
-  return hasTokens && mayRead &&
+  return mayRead &&
     h("button", { onclick, "aria-expanded": `${isOpen}` }, "Log in");
 }
 
-export function loginForm({ hasTokens, mayRead }: Session): Child {
-  if (mayRead && !isOpen) return false;
+export function loginForm(session: Session): Child {
+  const { name, hasTokens, mayRead } = session;
+  if (mayRead && (!isOpen || name !== undefined)) return false;
   if (!hasTokens) {
     return empty(
-      'This address needs a login. Run "conveyor dashboard", and open its link.',
+      mayRead ? "To log in, " : "This address needs a login: ",
+      commandStep(session),
     );
   }
   return h(
@@ -49,6 +91,7 @@ export function loginForm({ hasTokens, mayRead }: Session): Child {
     }),
     h("div", { role: "alert" }, refusal && notice("bad", refusal)),
     h("button", {}, "Continue"),
+    h("p.dim", {}, "Or ", commandStep(session)),
   );
 }
 
@@ -63,7 +106,8 @@ async function logIn(event: Event): Promise<void> {
       );
     }
     const headers = { authorization: `Bearer ${token.trim()}` };
-    await call("login", {}, { method: "POST", headers });
+    const page = location.pathname;
+    await call("login", { page }, { method: "POST", headers });
     isOpen = false;
     refusal = "";
   } catch (error) {

@@ -7,7 +7,7 @@ import { type Child, h, render } from "./dom.ts";
 import { rough, some, timeOfDay, visible } from "./format.ts";
 import { followLetters } from "./letter_listing.ts";
 import { lettersView } from "./letters.ts";
-import { loginButton, loginForm } from "./login.ts";
+import { loginButton, loginForm, loginNotices, noteUsedLink } from "./login.ts";
 import { followRecords } from "./passing_records.ts";
 import { followReplays } from "./replays.ts";
 import { followFile } from "./pipeline_file.ts";
@@ -34,8 +34,7 @@ function draw(): void {
         "div.stack",
         { role: "alert" },
         refusal && notice("bad", refusal),
-        live.hasLoginEnded &&
-          notice("warn", "Your login has ended. Log in again."),
+        session && loginNotices(session),
         isLost &&
           notice(
             "bad",
@@ -180,5 +179,6 @@ addEventListener("hashchange", watch);
 document.addEventListener("visibilitychange", watch);
 document.addEventListener("visibilitychange", followRecords);
 narrowScreen.addEventListener("change", watch);
+noteUsedLink();
 void connect();
 document.documentElement.dataset.theme = localStorage.getItem("theme") ?? "";

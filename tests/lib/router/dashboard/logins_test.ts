@@ -19,6 +19,7 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
   const logins = new Logins({
     httpAddr: "127.0.0.1:1",
     grpc: {},
+    grpcUrl: () => "http://127.0.0.1:2",
     access: {
       isRequired,
       hasTokens: true,
@@ -32,8 +33,16 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
     const session = logins.sessionOf(new Headers({ cookie, host }));
     return session.mayOperate ? "operate" : session.mayRead ? "read" : "none";
   };
-  const logIn = (token: string, host = "localhost:1") =>
-    logins.logIn(new Headers({ authorization: `Bearer ${token}`, host }));
+  const logIn = (
+    token: string,
+    host = "localhost:1",
+    cookie = "",
+    page = "/",
+  ) =>
+    logins.logIn(
+      new Headers({ authorization: `Bearer ${token}`, host, cookie }),
+      page,
+    );
   return { tokens, time, logins, rights, logIn };
 }
 
@@ -104,7 +113,7 @@ Deno.test("Logins ends a login by logout, revocation, age, and the limit", () =>
   const ends: ((world: ReturnType<typeof setup>, cookie: string) => unknown)[] =
     [
       ({ logins }, cookie) =>
-        logins.logOut(new Headers({ cookie, host: "localhost:1" })),
+        logins.logOut(new Headers({ cookie, host: "localhost:1" }), "/"),
       ({ tokens }) => tokens.delete("operator"),
       ({ time }) => time.ms += loginMs,
       ({ logIn }) => Array.from({ length: loginsMax }, () => logIn("viewer")),
@@ -125,4 +134,40 @@ Deno.test("Logins keeps the cookies of routers on one host apart", () => {
     routers.map(({ host, rights }) => rights(cookies.join("; "), host)),
     ["read", "read"],
   );
+});
+
+Deno.test("Logins ends the former login of a browser at each new one", () => {
+  const { logins, rights, logIn } = setup(true), host = "localhost:1";
+  const typed = logIn("operator");
+  const headers = new Headers({ host, cookie: typed });
+  const linked = logins.logInOnce(headers, logins.newCode("viewer"));
+  assertEquals([rights(typed), rights(linked)], ["none", "read"]);
+  assertThrows(() => logIn("other", host, linked));
+  assertEquals(rights(linked), "read");
+  const last = logIn("operator", host, linked);
+  assertEquals([rights(linked), rights(last)], ["none", "operate"]);
+});
+
+Deno.test("Logins skips a cookie that has ended, and a logout ends each cookie", () => {
+  const { logins, rights, logIn } = setup(true);
+  const cookie = `conveyor_1=ended; ${logIn("viewer")}; ${logIn("operator")}`;
+  assertEquals(rights(cookie), "read");
+  logins.logOut(new Headers({ cookie, host: "localhost:1" }), "/");
+  assertEquals(rights(cookie), "none");
+});
+
+Deno.test("Logins sets a typed token's cookie for the folder of the page", () => {
+  const { logIn } = setup(true);
+  for (
+    const [page, path] of [
+      ["/", "/"],
+      ["/east/", "/east"],
+      ["/a/b/index", "/a/b"],
+      ["", "/"],
+      ["/a; Domain=b/", "/"],
+    ]
+  ) {
+    const parts = logIn("viewer", "localhost:1", "", page).split("; ");
+    assertEquals(parts.slice(2, -2), [`Path=${path}`]);
+  }
 });

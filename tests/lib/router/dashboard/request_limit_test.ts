@@ -8,6 +8,7 @@ import type { Session } from "../../../../lib/router/dashboard/types.ts";
 const full: Session = {
   name: "alice",
   hasTokens: true,
+  loginCommand: "conveyor dashboard",
   mayRead: true,
   mayReadFiles: true,
   mayOperate: true,
