@@ -44,9 +44,28 @@ export const advice = {
       'The certificate is from an unknown authority: name that authority in "tls.ca"',
     phrases: [
       /invalid peer certificate: UnknownIssuer/,
-      /[:.] self[- ]signed certificate/,
-      /unable to (verify the first|get local issuer) certificate/,
+      /[:.] self[- ]signed certificate in certificate chain/,
+      /unable to get local issuer certificate/,
     ],
+  },
+  // The runtime has the phrases of the next two rows for several faults.
+  unverified: {
+    text:
+      'The certificate has expired, lacks the usage serverAuth, or is from an unknown authority: issue it again, or name that authority in "tls.ca"',
+    phrases: [/unable to verify the first certificate/],
+  },
+  selfSigned: {
+    text:
+      'The certificate is self-signed, or has CA:TRUE: name a self-signed one in "tls.ca", and issue any other again with basicConstraints=CA:FALSE',
+    phrases: [
+      /invalid peer certificate: \S*CaUsedAsEndEntity/,
+      /[:.] self[- ]signed certificate/,
+    ],
+  },
+  version1: {
+    text:
+      "A certificate has X.509 version 1: issue it again with an extension, such as subjectAltName=DNS:HOST",
+    phrases: [/invalid peer certificate: \S*UnsupportedCertVersion/],
   },
   otherName: {
     text:

@@ -18,6 +18,10 @@ const reasons: readonly (readonly [text: RegExp, reason: string])[] = [
     /Name resolution failed|failed to lookup/,
     "the host name cannot be resolved",
   ],
+  [
+    /UnsupportedCertVersion/,
+    "its certificate has X.509 version 1; issue it again with an extension, such as subjectAltName=DNS:HOST",
+  ],
 ];
 
 /** The error for a failed listen: Unavailable, with `address` and the name of its option. */

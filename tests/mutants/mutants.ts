@@ -6,6 +6,7 @@ import { addressMutants } from "./addresses.ts";
 import { alertMutants } from "./alerts.ts";
 import { bufferMutants } from "./buffers.ts";
 import { cellMutants } from "./cells.ts";
+import { certificateMutants } from "./certificates.ts";
 import { clientMutants } from "./clients.ts";
 import { conditionInputMutants } from "./condition_inputs.ts";
 import { conditionMutants } from "./conditions.ts";
@@ -68,6 +69,7 @@ export const mutants: readonly Mutant[] = [
   ...recordMutants,
   ...blameMutants,
   ...cellMutants,
+  ...certificateMutants,
   ...clientMutants,
   ...schedulingMutants,
   ...groupMutants,

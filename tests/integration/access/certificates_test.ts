@@ -111,6 +111,64 @@ test("a refused client and the router's log say why, before the connect timeout"
   }
 });
 
+const asAuthority = "basicConstraints=CA:TRUE";
+
+test("both sides name the fault of a client's certificate, and the advised extension cures it", async ({ authority, router, url }) => {
+  const { caFile } = authority;
+  const forged = `${import.meta.dirname}/../../fixtures/net/tls/forged`;
+  const version1 = {
+    certFile: `${forged}/foreign_v1.pem`,
+    keyFile: `${forged}/server.key`,
+  };
+  const cases: [Issued, string][] = [
+    [version1, "has X.509 version 1"],
+    [await authority.issue("bob", 90, asAuthority), "has CA:TRUE"],
+    [
+      await authority.issue("eve", 90, "extendedKeyUsage=serverAuth"),
+      "is not for a client",
+    ],
+  ];
+  for (const [files, fault] of cases) {
+    const reason = `the client's certificate ${fault}`;
+    const connecting = AdminClient.connect(url, { tls: { caFile, ...files } });
+    const { message } = await rejection(connecting, Code.Unavailable);
+    assertStringIncludes(message, reason);
+    assert(!message.includes("trust"), message);
+    await router.line(reason);
+    const [, advised] = /the extension ([\w=:,]+)/.exec(message)!;
+    const tls = { caFile, ...await authority.issue("ada", 90, advised) };
+    await using admin = await AdminClient.connect(url, { tls });
+    await admin.listPipelines();
+  }
+});
+
+test("both sides name the fault of a server's certificate from the right authority", async ({ authority, own, router, url, tlsOf }) => {
+  const tls = await tlsOf("ada");
+  const cases = [
+    [asAuthority, "has CA:TRUE", "has CA:TRUE"],
+    [
+      "extendedKeyUsage=clientAuth",
+      "lacks the usage serverAuth",
+      "is not for a server",
+    ],
+  ] as const;
+  const reloads = () =>
+    router.lines.filter((line) => line.includes("Certificates reloaded"))
+      .length;
+  for (const [extension, atClient, atServer] of cases) {
+    const before = reloads();
+    const faulty = await authority.issue("faulty", 90, extension);
+    await Deno.copyFile(faulty.certFile, own.certFile);
+    await Deno.copyFile(faulty.keyFile, own.keyFile);
+    router.signal("SIGHUP");
+    await until(() => reloads() > before);
+    const connecting = AdminClient.connect(url, { tls });
+    const { message } = await rejection(connecting, Code.Unavailable);
+    assertStringIncludes(message, atClient);
+    await router.line(`the server's certificate ${atServer}`);
+  }
+});
+
 test("the name in a certificate gives ctl its role", async ({ url, tlsOf }) => {
   const run = async (name: string, ...args: string[]) => {
     const { caFile, certFile, keyFile } = await tlsOf(name);

@@ -24,6 +24,16 @@ const phrases = [
   ["No route to host (os error 113)", advice.unreachable],
   ["invalid peer certificate: UnknownIssuer", advice.unknownAuthority],
   ["self-signed certificate in certificate chain", advice.unknownAuthority],
+  ["unable to verify the first certificate", advice.unverified],
+  ["self-signed certificate", advice.selfSigned],
+  [
+    "invalid peer certificate: Other(OtherError(CaUsedAsEndEntity))",
+    advice.selfSigned,
+  ],
+  [
+    "invalid peer certificate: Other(OtherError(UnsupportedCertVersion))",
+    advice.version1,
+  ],
   ["Hostname/IP does not match certificate's altnames", advice.otherName],
   ["received corrupt message of type InvalidContentType", advice.noTls],
 ] as const;

@@ -40,6 +40,7 @@ export class RpcServer implements AsyncDisposable {
   readonly #report: FaultReport;
   readonly #open = new OpenCalls();
   readonly #accepting = new AbortController();
+  #cert: string;
   #port = 0;
   #closing: Promise<void> | undefined;
 
@@ -59,7 +60,10 @@ export class RpcServer implements AsyncDisposable {
       ...bounds,
       interceptors: [...gate ? [gate] : [], decompressingInTurn()],
     });
-    if (options?.tls !== undefined) logRefusedHandshakes(this.#server);
+    this.#cert = options?.tls?.cert ?? "";
+    if (options?.tls !== undefined) {
+      logRefusedHandshakes(this.#server, () => this.#cert);
+    }
     const { signal } = this.#accepting;
     onListener(this.#server, (listener) => {
       listener.once("listening", () => keepAccepting(listener, log, signal));
@@ -69,6 +73,7 @@ export class RpcServer implements AsyncDisposable {
   /** Uses `tls` for new connections. Open connections stay. */
   renewTls(tls: ServerTlsOptions): void {
     renewCredentials(this.#credentials, tls);
+    this.#cert = tls.cert;
   }
 
   /** Serves `service` with `handlers`. Methods without a handler answer Unimplemented. */

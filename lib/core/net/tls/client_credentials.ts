@@ -10,7 +10,7 @@ import { systemCodeOf } from "../../../base/platform.ts";
 import type { Problem } from "../../../base/problem.ts";
 import { withoutIpServerName } from "../runtime/address_credentials.ts";
 import { grpc } from "../runtime/grpc.ts";
-import { clientCertificateFault } from "./certificate_fault.ts";
+import { certificateFault } from "./certificate_fault.ts";
 import { clientPlain, reasonAtClient, serverPlain } from "./refusal_reasons.ts";
 import { identityFault } from "./server_names.ts";
 
@@ -149,7 +149,7 @@ function reasonOfSilence(cert: string | undefined): string {
     return "the server closed the connection, probably because the client has no certificate";
   }
   const { issuer } = new X509Certificate(cert);
-  return clientCertificateFault(() => cert) ??
+  return certificateFault("client", () => cert) ??
     "the server closed the connection when it saw the client's certificate; " +
       `it probably does not trust the authority ${quote(issuer)}`;
 }

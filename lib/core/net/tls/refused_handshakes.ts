@@ -3,7 +3,7 @@
  *
  * The runtime itself must refuse a bad client certificate, although it tells the client no reason.
  * If the server kept the connection to send one, the client would get a session ticket, and Deno
- * 2.9.6 does not check the certificate of a resumed session.
+ * 2.9.10 counts each resumed session as authorized, also that of a refused certificate.
  */
 import type { Socket } from "node:net";
 import { plainClient } from "../../../base/address_forms.ts";
@@ -12,8 +12,8 @@ import { systemCodeOf } from "../../../base/platform.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import type { grpc } from "../runtime/grpc.ts";
 import { onListener } from "../runtime/listeners.ts";
-import { clientCertificateFault } from "./certificate_fault.ts";
-import { reasonAtServer } from "./refusal_reasons.ts";
+import { certificateFault } from "./certificate_fault.ts";
+import { isServerRefused, reasonAtServer } from "./refusal_reasons.ts";
 
 /** Facts about a client, saved early because a refused socket no longer has them. */
 interface Client {
@@ -21,8 +21,11 @@ interface Client {
   fault?: string | undefined;
 }
 
-/** Must be called before `server` listens. */
-export function logRefusedHandshakes(server: grpc.Server): void {
+/** Must be called before `server` listens. `ownCert` returns its current certificate, as PEM. */
+export function logRefusedHandshakes(
+  server: grpc.Server,
+  ownCert: () => string,
+): void {
   const warnings = new RareWarnings();
   const clients = new WeakMap<TLSSocket, Client>();
   const onConnection = (plain: Socket): void => {
@@ -31,15 +34,19 @@ export function logRefusedHandshakes(server: grpc.Server): void {
     const client: Client = { address: plain.remoteAddress };
     clients.set(socket, client);
     socket.prependOnceListener("secure", () => {
-      client.fault = clientCertificateFault(() =>
-        socket.getPeerCertificate().raw
+      client.fault = certificateFault(
+        "client",
+        () => socket.getPeerCertificate().raw,
       );
     });
   };
   const onRefused = (error: Error, socket: TLSSocket): void => {
     const { address = "unknown", fault } = clients.get(socket) ?? {};
     const code = String(socket.authorizationError ?? systemCodeOf(error));
-    const reason = fault ?? reasonAtServer(code, error.message);
+    const ownFault = isServerRefused(code)
+      ? certificateFault("server", ownCert)
+      : undefined;
+    const reason = fault ?? ownFault ?? reasonAtServer(code, error.message);
     if (reason === undefined) return;
     warnings.warn("TLS handshake failed", {
       client: plainClient(address),

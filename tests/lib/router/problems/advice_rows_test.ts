@@ -24,6 +24,9 @@ const exempt: Partial<Record<AdviceName, string>> = {
   table_waiting: "its command only shows the tables of a mirror",
   table_unfollowed: "the table has no records any more",
   unknownAuthority: "the row for a corrected pipeline makes such an edit",
+  unverified: "it makes the same edit, or changes no pipeline",
+  selfSigned: "it makes the same edit, or changes no pipeline",
+  version1: "it concerns a certificate, and no records",
 };
 
 /** A quoted word, a flag, a name from code, or the command `apply`. */
