@@ -149,7 +149,7 @@ groups:
         keep_firing_for: 1m
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires within two weeks.
-          action: Replace its files. The router reads them without a restart.
+          action: Run "conveyor access renew" and copy the new files, or replace your own files. If the chart has made the certificate, run "helm upgrade".
       # Every kind without a rule above, also those of later versions.
       - alert: ConveyorProblem
         expr: conveyor:problem{kind!~"router_unreachable|no_leader|other_history|stage_waiting|record_blocked|stage_hanging|dead_letters_full|stage_slow|source_behind|records_old|source_failing|gap|dead_letters|dead_letters_expiring|records_rejected|records_never_taken|overloaded|calls_without_role|certificate"}

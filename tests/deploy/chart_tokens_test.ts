@@ -3,6 +3,7 @@
  * Method: render the chart, and resolve the Secrets of each pod as Kubernetes does.
  */
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { parse } from "yaml";
 import {
   parseTokensFile,
@@ -15,6 +16,7 @@ import {
   mounted,
   render,
   type Secrets,
+  type Texts,
   variablesOf,
 } from "./rendered_chart.ts";
 
@@ -127,6 +129,35 @@ test("A new release keeps its certificates in each upgrade", () => {
     "conveyor-tokens",
   ]);
   assertEquals(render({}, installed.secrets, ["--is-upgrade"]), installed);
+});
+
+test("Safari can trust the routers' certificate, and after a year an upgrade renews it under the same authority", () => {
+  const { secrets, router } = render({});
+  const first = mounted(router, "tls", secrets);
+  const { data } = secrets["conveyor-certificates"]!;
+  const upgradedWith = (data: Texts) => {
+    const existing = { ...secrets, "conveyor-certificates": { data } };
+    const upgraded = render({}, existing, ["--is-upgrade"]);
+    assertEquals(upgraded.secrets["conveyor-certificates"]!.data, data);
+    return mounted(upgraded.router, "tls", upgraded.secrets);
+  };
+  const created = btoa(`${Number(atob(data.created!)) - 366 * 86_400}`);
+  const renewed = upgradedWith({ ...data, created });
+  assert(renewed["tls.crt"] !== first["tls.crt"]);
+  const authority = new X509Certificate(first["ca.crt"]!);
+  for (const files of [first, renewed]) {
+    assertEquals(Object.keys(files), ["ca.crt", "tls.crt", "tls.key"]);
+    assertEquals(files["ca.crt"], first["ca.crt"]);
+    const own = new X509Certificate(files["tls.crt"]!);
+    assert(own.verify(authority.publicKey));
+    assert(own.checkPrivateKey(createPrivateKey(files["tls.key"]!)));
+    assert(own.checkHost("conveyor-clients"));
+    const days = (Date.parse(own.validTo) - Date.parse(own.validFrom)) /
+      86_400_000;
+    assert(days > 2 * 365 && days < 825, `${days}`);
+  }
+  const { created: _time, "ca.key": _key, ...withoutKey } = data;
+  assertEquals(upgradedWith(withoutKey), first);
 });
 
 test("An upgrade with tokens.sidecar keeps all tokens valid, and can be repeated and undone", () => {

@@ -19,4 +19,22 @@ export const certificateMutants: readonly Mutant[] = [{
     from: "fault ?? ownFault ??",
     to: "fault ??",
   }],
+}, {
+  name: "certificates: the routers' certificate is too long for Safari",
+  job: "lib/cli/commands/access/folders",
+  filter: "Safari",
+  edits: [{
+    file: "lib/cli/commands/access/certificates.ts",
+    from: "routerCertificateDays = 820",
+    to: "routerCertificateDays = 825",
+  }],
+}, {
+  name: "certificates: an upgrade of the chart renews nothing",
+  job: "deploy/chart_tokens",
+  filter: "Safari",
+  edits: [{
+    file: "docs/deploy/chart/templates/_access.tpl",
+    from: "mul 365 86400",
+    to: "mul 3650 86400",
+  }],
 }];

@@ -188,6 +188,17 @@ test("the name in a certificate gives ctl its role", async ({ url, tlsOf }) => {
   );
 });
 
+test("the problem before an expiry names the command that renews", async ({ url, tlsOf }) => {
+  const { caFile, certFile, keyFile } = await tlsOf("ada");
+  await until(async () => {
+    const { stdout } = await ctl([
+      ...["status", "--router", url, "--tls-ca", caFile],
+      ...["--tls-cert", certFile, "--tls-key", keyFile],
+    ]);
+    return /conveyor\s+access\s+renew/.test(stdout);
+  });
+});
+
 test("the router takes a new authority and certificate from its files, and outlives SIGHUP with a bad pair", async ({ folder, authority, own, router, url, tlsOf }) => {
   const [, http] = /http=(\S+)/.exec(await router.line("grpc="))!;
   const daysLeft = async (): Promise<number> => {

@@ -30,19 +30,42 @@ a release is new only if Helm sees their Secret. Otherwise the values must decid
 {{- end }}
 {{- end }}
 
-{{/* Writes a new authority's certificate, and those of routers and sidecars, into the dictionary `data`. */}}
-{{- define "conveyor.setCertificates" }}
+{{/*
+Writes a new certificate of the routers into the dictionary `data`. `authority` signs it. Browsers see this
+certificate, and macOS and iOS refuse one that is valid for more than 825 days.
+*/}}
+{{- define "conveyor.setRouterCertificate" }}
 {{- $name := include "conveyor.name" .root }}
 {{- $clients := print $name "-clients" }}
 {{- $namespace := print "." .root.Release.Namespace }}
 {{- $hosts := list "conveyor" "localhost" $clients (print $clients $namespace) (print $clients $namespace ".svc") (print "*." $name $namespace ".svc") }}
-{{- $loopback := list "127.0.0.1" "::1" }}
-{{- /* Routers and clients know these three names. */}}
-{{- $authority := genCA "Conveyor authority" 3650 }}
-{{- $router := genSignedCert "conveyor" $loopback $hosts 3650 $authority }}
-{{- $sidecar := genSignedCert "conveyor-sidecar" $loopback (list "conveyor-sidecar" "localhost") 3650 $authority }}
-{{- range $key, $text := dict "ca.crt" $authority.Cert "tls.crt" $router.Cert "tls.key" $router.Key "sidecar.crt" $sidecar.Cert "sidecar.key" $sidecar.Key }}
+{{- $router := genSignedCert "conveyor" (list "127.0.0.1" "::1") $hosts 820 .authority }}
+{{- range $key, $text := dict "ca.crt" .authority.Cert "tls.crt" $router.Cert "tls.key" $router.Key }}
   {{- $_ := set $.data $key (b64enc $text) }}
+{{- end }}
+{{- end }}
+
+{{/* Writes a new authority, the certificates of routers and sidecars, and the time into the dictionary `data`. */}}
+{{- define "conveyor.setCertificates" }}
+{{- /* Routers and clients know the names in these three certificates. */}}
+{{- $authority := genCA "Conveyor authority" 3650 }}
+{{- include "conveyor.setRouterCertificate" (dict "root" .root "data" .data "authority" $authority) }}
+{{- $sidecar := genSignedCert "conveyor-sidecar" (list "127.0.0.1" "::1") (list "conveyor-sidecar" "localhost") 3650 $authority }}
+{{- range $key, $text := dict "ca.key" $authority.Key "sidecar.crt" $sidecar.Cert "sidecar.key" $sidecar.Key "created" (unixEpoch now) }}
+  {{- $_ := set $.data $key (b64enc $text) }}
+{{- end }}
+{{- end }}
+
+{{/*
+The Secret with the routers' generated certificate. The first Secret is immutable. So when it is a year old, each
+upgrade writes a new certificate into a second one. A stored Secret can lack `created` and `ca.key`, and then stays in use.
+*/}}
+{{- define "conveyor.routerCertificateSecret" -}}
+{{- $first := include "conveyor.certificatesSecret" . }}
+{{- $created := get ((lookup "v1" "Secret" .Release.Namespace $first).data | default dict) "created" | b64dec }}
+{{- $yearSeconds := mul 365 86400 }}
+{{- if and $created (gt (sub (unixEpoch now) $created) $yearSeconds) }}{{ include "conveyor.name" . }}-renewed
+{{- else }}{{ $first }}
 {{- end }}
 {{- end }}
 

@@ -3,8 +3,9 @@
 {{- $name := include "conveyor.name" . }}
 {{- $pipelines := include "conveyor.pipelinesConfigMap" . }}
 {{- $hasTokens := eq (include "conveyor.tokens" .) "secret" }}
-{{- $tlsSecret := get (dict "secret" (.Values.tls).secret "generated" (include "conveyor.certificatesSecret" .)) (include "conveyor.tls" .) }}
-{{- $scheme := ternary "HTTP" "HTTPS" (eq (include "conveyor.tls" .) "disabled") }}
+{{- $tls := include "conveyor.tls" . }}
+{{- $hasTlsSecret := has $tls (list "secret" "generated") }}
+{{- $scheme := ternary "HTTP" "HTTPS" (eq $tls "disabled") }}
 {{- $env := dict }}
 {{- include "conveyor.setVariables" (dict "root" . "env" $env) }}
 metadata:
@@ -64,7 +65,7 @@ spec:
         {{- if $hasTokens }}
         - { name: tokens, mountPath: /tokens }
         {{- end }}
-        {{- if $tlsSecret }}
+        {{- if $hasTlsSecret }}
         - { name: tls, mountPath: /tls }
         {{- end }}
         {{- if (.Values.access).secret }}
@@ -93,8 +94,17 @@ spec:
         items: [{ key: tokens, path: tokens }, { key: node, path: node }]
         defaultMode: 0440
     {{- end }}
-    {{- with $tlsSecret }}
-    - { name: tls, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
+    {{- if eq $tls "secret" }}
+    - { name: tls, secret: { secretName: {{ quote .Values.tls.secret }}, defaultMode: 0440 } }
+    {{- else if eq $tls "generated" }}
+    - name: tls
+      secret:
+        secretName: {{ include "conveyor.routerCertificateSecret" . | quote }}
+        defaultMode: 0440
+        items: # not the authority's key
+          - { key: ca.crt, path: ca.crt }
+          - { key: tls.crt, path: tls.crt }
+          - { key: tls.key, path: tls.key }
     {{- end }}
     {{- with (.Values.access).secret }}
     - { name: access, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }

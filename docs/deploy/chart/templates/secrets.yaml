@@ -9,7 +9,7 @@
   {{- include "conveyor.setCertificates" (dict "root" . "data" $certificates) }}
 {{- end }}
 ---
-# It has the routers' key, so no application may mount it. Nobody has the authority's key.
+# It has the keys of the authority and of the routers, so no application may mount it.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -19,6 +19,22 @@ metadata:
 immutable: true
 data:
   {{- toYaml $certificates | nindent 2 }}
+{{- $mounted := include "conveyor.routerCertificateSecret" . }}
+{{- if ne $mounted $name }}
+{{- $renewed := dict }}
+{{- $authority := buildCustomCert (get $certificates "ca.crt") (get $certificates "ca.key") }}
+{{- include "conveyor.setRouterCertificate" (dict "root" . "data" $renewed "authority" $authority) }}
+---
+# The routers' current certificate and key.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $mounted }}
+  labels: { app: {{ $app }} }
+  annotations: { helm.sh/resource-policy: keep } # pods still need it during a rollback
+data:
+  {{- toYaml $renewed | nindent 2 }}
+{{- end }}
 {{- end }}
 {{- if and (eq (include "conveyor.tokens" .) "secret") (not .Values.tokens.secret) }}
 {{- $name := include "conveyor.tokensSecret" . }}

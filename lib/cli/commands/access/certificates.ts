@@ -5,7 +5,10 @@ import { isIPv4, isIPv6 } from "node:net";
 import * as asn1 from "asn1js";
 import * as pki from "pkijs";
 import { systemClock } from "../../../base/clock.ts";
-import { authorityName } from "../../../core/net/tls/server_names.ts";
+import {
+  authorityName,
+  routerName,
+} from "../../../core/net/tls/server_names.ts";
 
 /** A certificate and its private key, as PEM. */
 export interface KeyPair {
@@ -15,6 +18,8 @@ export interface KeyPair {
 
 const authorityDays = 20 * 365;
 const certificateDays = 5 * 365;
+/** Browsers see this certificate. macOS and iOS refuse one that is valid for more than 825 days. */
+const routerCertificateDays = 820;
 /** A certificate is valid this long before it was made, because the clocks of machines differ. */
 const backdatedDays = 1;
 const dayMs = 86_400_000;
@@ -55,7 +60,8 @@ export async function issued(
   const issuer = pki.Certificate.fromBER(
     new Uint8Array(new X509Certificate(authority.cert).raw),
   );
-  const { certificate, key } = await unsigned(name, certificateDays);
+  const days = name === routerName ? routerCertificateDays : certificateDays;
+  const { certificate, key } = await unsigned(name, days);
   certificate.issuer = issuer.subject;
   const keyPurposes = [clientAuthId, ...hosts.length > 0 ? [serverAuthId] : []];
   const names = [...new Set([name, ...hosts])].map(generalName);

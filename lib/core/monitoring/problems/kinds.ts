@@ -280,7 +280,8 @@ const kinds = {
   },
   certificate: {
     severity: "warning",
-    advice: "Replace its files. They are read without a restart",
+    advice:
+      'Run "conveyor access renew" and copy the new files, or replace your own files. If the chart has made the certificate, run "helm upgrade". The router reads new files without a restart',
   },
   tokens_invalid: {
     severity: "warning",

@@ -10,6 +10,7 @@ import {
 const exempt: Partial<Record<AdviceName, string>> = {
   no_leader: "it repairs the cluster, and changes no pipeline",
   other_history: "it repairs the cluster, and changes no pipeline",
+  certificate: "its commands change no pipeline, and their own tests run them",
   gap: "its command only lists data that never arrived",
   restore_loss: "a lost pipeline has no records",
   pipeline_invalid: "the pipeline takes no records",

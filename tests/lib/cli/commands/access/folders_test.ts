@@ -105,6 +105,19 @@ Deno.test("a renewal changes only certificates and their keys, and keeps the hos
     assertStringIncludes(stderr, '"--host": must list names');
   }));
 
+Deno.test("the routers' certificate is short enough for Safari, also after a renewal", () =>
+  inFolder(async (folder) => {
+    const directory = `${folder}/access`;
+    for (const write of [createFolders, renewFolders]) {
+      await write(directory, []);
+      const { validFrom, validTo } = new X509Certificate(
+        Deno.readTextFileSync(`${directory}/routers/cert.pem`),
+      );
+      const days = (Date.parse(validTo) - Date.parse(validFrom)) / 86_400_000;
+      assert(days > 2 * 365 && days < 825, `${days}`);
+    }
+  }));
+
 Deno.test("a client takes the name conveyor only from its own authority, and a sidecar never for a router", async () => {
   const [ours, other] = [await newAuthority(), await newAuthority()];
   const accepts = async (
