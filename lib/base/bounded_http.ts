@@ -1,6 +1,9 @@
 /**
  * `Deno.serve` with a bound on its clients. `Deno.serve` accepts each connection, and shows none of them. So this
  * server accepts them itself, and passes each to the same code of the runtime, which Deno keeps among its internals.
+ *
+ * Deno 2.9.10 keeps the socket of a TLS handshake until the client goes on or leaves, even after `close`. So a port
+ * with TLS accepts plain connections, and relays them to its TLS listener on loopback. Closing a relay ends its handshake.
  */
 import { messageOf } from "./errors.ts";
 import {
@@ -9,6 +12,12 @@ import {
   HttpCrowd,
 } from "./http_crowd.ts";
 import { log } from "./log.ts";
+import {
+  mayRelay,
+  relayBetween,
+  relayedAddress,
+  TcpRelay,
+} from "./tcp_relay.ts";
 
 export interface HttpServeOptions {
   readonly hostname: string;
@@ -18,6 +27,8 @@ export interface HttpServeOptions {
   readonly signal: AbortSignal;
   /** Without them, the port takes any number of clients. */
   readonly bounds: HttpBounds | undefined;
+  /** True if the caller has put its own `TcpRelay` before each connection. @default false */
+  readonly isRelayed?: boolean;
 }
 
 export type RuntimeServer = Pick<
@@ -34,6 +45,11 @@ type ServeConnection = (
   onError: (error: unknown) => Response,
   onListen: () => void,
 ) => RuntimeServer;
+
+interface ConnectionServer {
+  readonly server: RuntimeServer;
+  readonly cut: AbortController;
+}
 
 /** A function, because Node.js loads this file too. */
 function connectionServer(): ServeConnection | undefined {
@@ -63,45 +79,77 @@ class BoundedServer implements RuntimeServer {
   readonly addr: Deno.NetAddr;
   readonly finished: Promise<void>;
   readonly #listener: Deno.Listener<Deno.TcpConn | Deno.TlsConn, Deno.NetAddr>;
+  /** The public port, if `#listener` is behind this server's own relays. */
+  readonly #front: Deno.TcpListener | undefined;
+  readonly #relays: Set<TcpRelay> = new Set();
   readonly #crowd: HttpCrowd;
   readonly #answer: Answer;
-  readonly #servers: Map<HttpConnection, RuntimeServer> = new Map();
+  readonly #servers: Set<ConnectionServer> = new Set();
   #isListening = true;
 
   constructor(
-    { hostname, port, tls, signal }: HttpServeOptions,
+    { hostname, port, tls, signal, isRelayed }: HttpServeOptions,
     bounds: HttpBounds,
     answer: Answer,
   ) {
     const alpnProtocols = ["h2", "http/1.1"];
+    const hasFront = tls !== undefined && !isRelayed && mayRelay();
+    const address = hasFront ? relayedAddress : { hostname, port };
     this.#listener = tls
-      ? Deno.listenTls({ hostname, port, ...tls, alpnProtocols })
-      : Deno.listen({ hostname, port });
-    this.addr = this.#listener.addr;
+      ? Deno.listenTls({ ...address, ...tls, alpnProtocols })
+      : Deno.listen(address);
+    try {
+      this.#front = hasFront ? Deno.listen({ hostname, port }) : undefined;
+    } catch (error) {
+      this.#listener.close();
+      throw error;
+    }
+    this.addr = (this.#front ?? this.#listener).addr;
     this.#crowd = new HttpCrowd(bounds);
     this.#answer = answer;
     signal.addEventListener("abort", () => {
       this.#closePort();
-      for (const connection of this.#servers.keys()) connection.destroy();
+      for (const { cut } of this.#servers) cut.abort();
+      for (const relay of this.#relays) relay.close();
     }, { once: true });
-    this.finished = this.#accept();
+    this.finished = this.#run();
   }
 
   /** Closes the port, and lets open requests finish. */
   async shutdown(): Promise<void> {
     this.#closePort();
-    await Promise.all(this.#servers.values().map((it) => it.shutdown()));
+    await Promise.all(this.#servers.values().map((it) => it.server.shutdown()));
   }
 
-  async #accept(): Promise<void> {
+  async #run(): Promise<void> {
+    await Promise.all([
+      this.#accept(this.#listener, (socket) => this.#serve(socket)),
+      this.#front && this.#accept(this.#front, (socket) => this.#relay(socket)),
+    ]);
+    await Promise.allSettled(
+      this.#servers.values().map((it) => it.server.finished),
+    );
+  }
+
+  async #accept<Socket extends Deno.Conn>(
+    listener: { accept(): Promise<Socket> },
+    take: (socket: Socket) => void,
+  ): Promise<void> {
     while (this.#isListening) {
       try {
-        this.#serve(await this.#listener.accept());
+        const socket = await listener.accept();
+        if (this.#isListening) take(socket);
+        else socket.close();
       } catch (error) {
         if (!hasLeft(error) && this.#closePort()) throw error;
       }
     }
-    await Promise.allSettled(this.#servers.values().map((it) => it.finished));
+  }
+
+  #relay(socket: Deno.TcpConn): void {
+    const relay = new TcpRelay(socket, this.#listener.addr);
+    this.#relays.add(relay);
+    void relay.ended.then(() => this.#relays.delete(relay));
   }
 
   /** Returns false if the port was closed already. */
@@ -109,14 +157,22 @@ class BoundedServer implements RuntimeServer {
     if (!this.#isListening) return false;
     this.#isListening = false;
     this.#listener.close();
+    this.#front?.close();
     return true;
   }
 
   #serve(socket: Deno.TcpConn | Deno.TlsConn): void {
-    if (!this.#isListening) return socket.close();
     if ("setNoDelay" in socket) socket.setNoDelay(true);
     const cut = connectionCut();
-    const connection: HttpConnection = { destroy: () => cut.abort() };
+    const { remoteAddr, localAddr } = socket;
+    // The relay may learn its own address only after this accept.
+    const relay = () => relayBetween(remoteAddr, localAddr);
+    const connection: HttpConnection = {
+      destroy: () => {
+        cut.abort();
+        relay()?.close();
+      },
+    };
     const server = connectionServer()!(
       socket,
       cut.signal,
@@ -124,10 +180,13 @@ class BoundedServer implements RuntimeServer {
       failure,
       () => {},
     );
-    this.#servers.set(connection, server);
+    const served = { server, cut };
+    this.#servers.add(served);
     this.#crowd.connected(connection);
-    const ended = (): void => {
-      this.#servers.delete(connection);
+    const ended = async (): Promise<void> => {
+      this.#servers.delete(served);
+      // A relay counts until its client has read the last answer.
+      await relay()?.ended;
       this.#crowd.disconnected(connection);
     };
     server.finished.then(ended, ended);

@@ -37,4 +37,40 @@ export const certificateMutants: readonly Mutant[] = [{
     from: "mul 365 86400",
     to: "mul 3650 86400",
   }],
+}, {
+  name: "certificates: stalled handshakes of gRPC have no bound",
+  job: "lib/core/net/http2/server",
+  filter: "stalled handshakes",
+  edits: [{
+    file: "lib/core/net/http2/server.ts",
+    from: "if (crowd) boundHandshakes(server, crowd, timeoutMs);",
+    to: "",
+  }],
+}, {
+  name: "certificates: a finished handshake is closed as a stalled one",
+  job: "lib/core/net/http2/server",
+  filter: "stalled handshakes",
+  edits: [{
+    file: "lib/core/net/http2/server.ts",
+    from: '.once("secure", end)',
+    to: "",
+  }],
+}, {
+  name: "certificates: stalled handshakes of HTTP have no bound",
+  job: "lib/base/bounded_http",
+  filter: "stalled handshakes",
+  edits: [{
+    file: "lib/base/bounded_http.ts",
+    from: "relay()?.close();",
+    to: "",
+  }],
+}, {
+  name: "certificates: a closed handshake keeps its memory until its timeout",
+  job: "integration/net/closed_handshakes",
+  filter: "stalled handshakes",
+  edits: [{
+    file: "lib/core/net/http2/server.ts",
+    from: "options.crowd ? noHandshakeTimer : timeoutMs",
+    to: "timeoutMs",
+  }],
 }];

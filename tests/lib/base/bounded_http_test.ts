@@ -1,6 +1,7 @@
 /** An HTTP port with room for two idle connections and two open requests. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { serveHttp } from "../../../lib/base/bounded_http.ts";
+import { StalledHandshakes } from "../../fixtures/net/stalled_handshakes.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 /** `/wait` is answered after `go`, `/body` reads the body, and `/stream` never ends its answer. */
@@ -117,6 +118,27 @@ Deno.test("an HTTPS port closes the connections that are idle longest, of both p
   for (const socket of [first, second]) {
     await until(async () => await answerAt(socket) === "");
   }
+});
+
+Deno.test("an HTTPS port closes its oldest stalled handshakes, answers a client, and closes the rest when it stops", async () => {
+  await using port = smallPort({
+    cert: pem("server.pem"),
+    key: pem("server.key"),
+  });
+  using stalled = await StalledHandshakes.open(port.server.addr.port, 5);
+  await until(() => stalled.closed.length >= 3);
+  assertEquals(stalled.closed.toSorted(), [0, 1, 2]);
+  using socket = await Deno.startTls(await port.dial(), {
+    hostname: "localhost",
+    caCerts: [pem("ca.pem")],
+  });
+  await socket.write(
+    new TextEncoder().encode("GET / HTTP/1.1\r\nHost: a\r\n\r\n"),
+  );
+  assertMatch(await answerAt(socket), /done$/);
+  port.cut.abort();
+  await port.server.finished;
+  await until(() => stalled.closed.length === 5);
 });
 
 for (const path of ["/wait", "/body", "/stream"]) {

@@ -19,16 +19,12 @@ import { LastingServer, type ServerRun } from "../../../base/lasting_server.ts";
 import type { Log } from "../../../base/log.ts";
 import { isOutOfFilesError } from "../../../base/open_files.ts";
 import { inTime, nextTurn, pause } from "../../../base/pause.ts";
+import { mayRelay, relayedAddress } from "../../../base/tcp_relay.ts";
 import type { Backlog } from "../contract/backlog.ts";
 import type { ValuesOf } from "../contract/option.ts";
 import type { listenFields } from "./http_options.ts";
 import { lastAnswersMs, requestBodyMs } from "./limits.ts";
-import {
-  mayRelay,
-  PortRelay,
-  type PortServer,
-  relayedAddress,
-} from "./port_relay.ts";
+import { PortRelay, type PortServer } from "./port_relay.ts";
 import { RequestBodies } from "./request_bodies.ts";
 
 /** Time for the runtime to send an answer that is ready, before the connections are cut. */
@@ -90,6 +86,7 @@ export class HttpPort {
           tls,
           signal: run.signal,
           bounds,
+          isRelayed,
         }, async (request) => {
           this.#requests++;
           this.#openRequests++;

@@ -9,16 +9,11 @@
  */
 import type { LastingServer } from "../../../base/lasting_server.ts";
 import { inTime, pause } from "../../../base/pause.ts";
-import { processPermits } from "../../../base/permissions.ts";
+import { TcpRelay } from "../../../base/tcp_relay.ts";
 import { lastAnswersMs } from "./limits.ts";
 
-/** Bytes that a relay holds for each direction of a connection. Further bytes wait in the socket. */
-const relayBufferBytes = 16 * 1024;
 /** Pause of a relay that cannot accept, as when the process has too many open files. Senders wait meanwhile. */
 const acceptPauseMs = 50;
-
-/** The address for a server behind a relay. */
-export const relayedAddress = { hostname: "127.0.0.1", port: 0 } as const;
 
 export interface PortServer {
   readonly server: LastingServer;
@@ -26,18 +21,9 @@ export interface PortServer {
   readonly cut: AbortController;
 }
 
-interface Relayed {
-  readonly target: PortServer;
-  readonly ended: Promise<unknown>;
-}
-
-export function mayRelay(): boolean {
-  return processPermits.query({ name: "net", host: relayedAddress.hostname });
-}
-
 export class PortRelay {
   readonly #listener: Deno.TcpListener;
-  readonly #senders = new Map<Deno.TcpConn, Relayed>();
+  readonly #relays: Map<TcpRelay, PortServer> = new Map();
   #target: PortServer;
   #isClosed = false;
 
@@ -57,8 +43,8 @@ export class PortRelay {
   sendTo(target: PortServer): void {
     const previous = this.#target;
     this.#target = target;
-    const own = this.#senders.values().filter((it) => it.target === previous);
-    void Promise.all(own.map(({ ended }) => ended))
+    const own = this.#relays.entries().filter(([, it]) => it === previous);
+    void Promise.all(own.map(([relay]) => relay.ended))
       .then(() => previous.cut.abort());
   }
 
@@ -68,47 +54,22 @@ export class PortRelay {
     this.#isClosed = true;
     this.#listener.close();
     this.#target.cut.abort();
-    const open = [...this.#senders.values()];
-    for (const { target } of open) target.cut.abort();
+    const open = [...this.#relays.keys()];
+    for (const target of this.#relays.values()) target.cut.abort();
     await inTime(lastAnswersMs, Promise.all(open.map(({ ended }) => ended)));
-    for (const sender of this.#senders.keys()) sender[Symbol.dispose]();
+    for (const relay of this.#relays.keys()) relay.close();
   }
 
   async #accept(): Promise<void> {
     while (!this.#isClosed) {
       try {
         const sender = await this.#listener.accept();
-        const target = this.#target;
-        // A failure closes the connection, which tells the sender.
-        const ended = relay(sender, target.server.addr).catch(() => {})
-          .then(() => this.#senders.delete(sender));
-        this.#senders.set(sender, { target, ended });
+        const relay = new TcpRelay(sender, this.#target.server.addr);
+        this.#relays.set(relay, this.#target);
+        void relay.ended.then(() => this.#relays.delete(relay));
       } catch {
         if (!this.#isClosed) await pause(acceptPauseMs);
       }
     }
-  }
-}
-
-/** Ends when the server closes. A server can answer and close before it has read the whole request. */
-async function relay(
-  accepted: Deno.TcpConn,
-  { hostname, port }: Deno.NetAddr,
-): Promise<void> {
-  using sender = accepted;
-  using server = await Deno.connect({ hostname, port });
-  sender.setNoDelay(true);
-  server.setNoDelay(true);
-  copy(sender, server).finally(() => server.closeWrite()).catch(() => {});
-  await copy(server, sender);
-}
-
-async function copy(from: Deno.Conn, to: Deno.Conn): Promise<void> {
-  const buffer = new Uint8Array(relayBufferBytes);
-  for (;;) {
-    const length = await from.read(buffer);
-    if (length === null) return;
-    let sent = 0;
-    while (sent < length) sent += await to.write(buffer.subarray(sent, length));
   }
 }

@@ -2,6 +2,7 @@
 /**
  * Bounds the connections and the open calls of a port, because each takes memory even while it is idle. Only its first
  * call shows who has connected. So a connection above the bound stays as a surplus one, until that call decides.
+ * A TLS handshake counts too, and gives way to later ones.
  * Urgent calls, such as those between routers, have a reserve above both bounds.
  */
 import { connectionCallsMin, urgentReserveShare } from "../limits.ts";
@@ -25,15 +26,41 @@ export interface CrowdConnection {
   destroy(): void;
 }
 
+export interface CrowdHandshake {
+  destroy(): void;
+}
+
 export class PortCrowd {
   readonly #options: CrowdOptions;
   readonly #admitted: Set<CrowdConnection> = new Set();
   /** The oldest is first. */
   readonly #surplus: Set<CrowdConnection> = new Set();
+  /** The oldest is first. */
+  readonly #handshakes: Set<CrowdHandshake> = new Set();
   #calls = 0;
 
   constructor(options: CrowdOptions) {
     this.#options = options;
+  }
+
+  /** Handshakes get the free room of the port. A full port still has some, because a router may be calling. */
+  handshakeBegins(handshake: CrowdHandshake): void {
+    const { connectionsMax } = this.#options;
+    const room = Math.max(
+      connectionsMax - this.#admitted.size,
+      surplusConnectionsMax,
+    );
+    this.#handshakes.add(handshake);
+    for (const oldest of this.#handshakes) {
+      if (this.#handshakes.size <= room) return;
+      this.#handshakes.delete(oldest);
+      this.#refuse(`${connectionsMax} connections`);
+      oldest.destroy();
+    }
+  }
+
+  handshakeEnded(handshake: CrowdHandshake): void {
+    this.#handshakes.delete(handshake);
   }
 
   connected(connection: CrowdConnection): void {

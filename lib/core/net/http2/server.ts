@@ -9,6 +9,7 @@ import {
   handshakeTimeoutMs,
   tlsConnectionWeight,
 } from "../limits.ts";
+import { tlsSocketOf } from "../tls/tls_socket.ts";
 import { codedError } from "./errors.ts";
 import { HeldBytes, type HoldingCall } from "./held_bytes.ts";
 import {
@@ -27,6 +28,9 @@ import { Stream } from "./stream.ts";
  * it.
  */
 const answerStalledMs = 5 * 60_000;
+
+/** With this timeout, node:tls starts no timer. 0 would select its default. */
+const noHandshakeTimer = -1;
 
 /** What all clients of a server can make it hold. */
 export interface PortBounds {
@@ -61,35 +65,66 @@ export function dismissClientsAt(port: number): void {
 
 /** Creates a server without TLS. */
 export function createServer(options: ServerOptions): Server {
-  return served(net.createServer(), "connection", options);
+  const crowd = options.crowd && new PortCrowd(options.crowd);
+  return served(net.createServer(), "connection", options, crowd);
 }
 
 /** Creates a server with TLS. */
 export function createSecureServer(
   options: ServerOptions & tls.TlsOptions,
 ): Server {
+  const timeoutMs = options.handshakeTimeoutMs ?? handshakeTimeoutMs;
   const server = tls.createServer({
     ...options,
     ALPNProtocols: ["h2"],
-    handshakeTimeout: options.handshakeTimeoutMs ?? handshakeTimeoutMs,
+    // The timer of Deno 2.9.10 keeps the memory of a closed handshake until it fires.
+    handshakeTimeout: options.crowd ? noHandshakeTimer : timeoutMs,
   });
   // Deno's node:tls does not close the connection after a failed handshake.
   server.on("tlsClientError", (_error, socket) => socket.destroy());
-  const crowd = options.crowd && {
+  const crowd = options.crowd && new PortCrowd({
     ...options.crowd,
     connectionsMax: Math.ceil(
       options.crowd.connectionsMax / tlsConnectionWeight,
     ),
-  };
-  return served(server, "secureConnection", { ...options, crowd });
+  });
+  if (crowd) boundHandshakes(server, crowd, timeoutMs);
+  return served(server, "secureConnection", options, crowd);
 }
 
-function served(server: Server, event: string, options: ServerOptions): Server {
+/** Counts each handshake from its accept, and ends it after `timeoutMs`. */
+function boundHandshakes(
+  server: tls.Server,
+  crowd: PortCrowd,
+  timeoutMs: number,
+): void {
+  server.on("connection", (plain: Socket) => {
+    const socket = tlsSocketOf(plain);
+    if (socket === undefined) return;
+    const timer = setTimeout(() => {
+      socket.destroy(
+        codedError("ERR_TLS_HANDSHAKE_TIMEOUT", "TLS handshake timeout"),
+      );
+    }, timeoutMs);
+    const end = (): void => {
+      clearTimeout(timer);
+      crowd.handshakeEnded(plain);
+    };
+    socket.once("secure", end).once("close", end);
+    crowd.handshakeBegins(plain);
+  });
+}
+
+function served(
+  server: Server,
+  event: string,
+  options: ServerOptions,
+  crowd: PortCrowd | undefined,
+): Server {
   const { heldBytesMax = Infinity } = options;
   const held = heldBytesMax < Infinity
     ? new HeldBytes(heldBytesMax)
     : undefined;
-  const crowd = options.crowd && new PortCrowd(options.crowd);
   server.on(event, (socket: Socket) => {
     const session = new ServerSession(server, socket, options, held, crowd);
     server.emit("session", session);

@@ -7,13 +7,14 @@
  */
 import type { Socket } from "node:net";
 import { plainClient } from "../../../base/address_forms.ts";
-import { TLSSocket } from "node:tls";
+import type { TLSSocket } from "node:tls";
 import { systemCodeOf } from "../../../base/platform.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import type { grpc } from "../runtime/grpc.ts";
 import { onListener } from "../runtime/listeners.ts";
 import { certificateFault } from "./certificate_fault.ts";
 import { isServerRefused, reasonAtServer } from "./refusal_reasons.ts";
+import { tlsSocketOf } from "./tls_socket.ts";
 
 /** Facts about a client, saved early because a refused socket no longer has them. */
 interface Client {
@@ -56,11 +57,4 @@ export function logRefusedHandshakes(
   onListener(server, (listener) =>
     listener.on("connection", onConnection)
       .prependListener("tlsClientError", onRefused));
-}
-
-/** node:tls has no event for a socket before its handshake. The socket owns the handle by then. */
-function tlsSocketOf(plain: Socket): TLSSocket | undefined {
-  const handle = Reflect.get(plain, "_handle") ?? {};
-  return Object.getOwnPropertySymbols(handle).map((key) => handle[key])
-    .find((owner) => owner instanceof TLSSocket);
 }

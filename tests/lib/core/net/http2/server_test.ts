@@ -7,6 +7,7 @@ import {
   type ClientSession,
   connect,
 } from "../../../../../lib/core/net/http2/client.ts";
+import { surplusConnectionsMax } from "../../../../../lib/core/net/http2/port_crowd.ts";
 import { errorCodes } from "../../../../../lib/core/net/http2/protocol/codes.ts";
 import {
   createSecureServer,
@@ -26,6 +27,8 @@ import {
   answerHeaders,
   answerMessage,
 } from "../../../../fixtures/net/odd_server.ts";
+import { StalledHandshakes } from "../../../../fixtures/net/stalled_handshakes.ts";
+import { until } from "../../../../fixtures/time/until.ts";
 import { tlsFile } from "../../../../http2/tls_file.ts";
 
 /** A server connection, as its users see it. */
@@ -200,12 +203,21 @@ Deno.test("a lost connection closes its session before its streams", async () =>
   });
 });
 
-for (const [what, bytes] of [["nothing", 0], ["no TLS", 100]] as const) {
+const roomy = { connectionsMax: 100, isUrgent: () => false, refused: () => {} };
+
+for (
+  const [what, bytes, crowd] of [["nothing", 0], ["no TLS", 100], [
+    "nothing, under a memory limit",
+    0,
+    roomy,
+  ]] as const
+) {
   Deno.test(`a server with TLS closes the connection of a peer that sends ${what}`, async () => {
     const server = createSecureServer({
       cert: tlsFile("server.pem"),
       key: tlsFile("server.key"),
       handshakeTimeoutMs: 100,
+      crowd,
     });
     await new Promise<void>((resolve) =>
       server.listen(0, "127.0.0.1", resolve)
@@ -218,3 +230,39 @@ for (const [what, bytes] of [["nothing", 0], ["no TLS", 100]] as const) {
     await new Promise<void>((resolve) => server.close(() => resolve()));
   });
 }
+
+Deno.test("a server with TLS closes its oldest stalled handshakes at the bound, and serves old and new clients", async () => {
+  const refusals: string[] = [];
+  const server = createSecureServer({
+    cert: tlsFile("server.pem"),
+    key: tlsFile("server.key"),
+    handshakeTimeoutMs: 3_600_000,
+    crowd: {
+      connectionsMax: 4,
+      isUrgent: () => false,
+      refused: (reason) => void refusals.push(reason),
+    },
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const { port } = server.address() as AddressInfo;
+  using sockets = new DisposableStack();
+  const served = async (): Promise<ClientSession> => {
+    const opened = heard(server, "session");
+    const caCerts = [`${tlsFile("ca.pem")}`];
+    const plain = await Deno.connect({ hostname: "127.0.0.1", port });
+    const options = { hostname: "localhost", caCerts, alpnProtocols: ["h2"] };
+    await sockets.use(await Deno.startTls(plain, options)).handshake();
+    return await opened as ClientSession;
+  };
+  const old = await served();
+  const stalled = await StalledHandshakes.open(port, surplusConnectionsMax + 3);
+  sockets.use(stalled);
+  await until(() => stalled.closed.length >= 3);
+  await served();
+  await until(() => stalled.closed.length >= 4);
+  assertEquals(stalled.closed.toSorted(), [0, 1, 2, 3]);
+  assertEquals(refusals.length, 4);
+  assert(!old.socket.destroyed);
+  sockets.dispose();
+  await new Promise<void>((resolve) => server.close(() => resolve()));
+});
