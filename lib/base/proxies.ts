@@ -50,10 +50,17 @@ export function throughProxy(
   return ` through the proxy ${proxy} (to bypass it, add ${host} to NO_PROXY)`;
 }
 
-/** Unlike curl, Deno prefers ALL_PROXY, and capitals. */
-function proxyIn(read: ReadVariable, ofScheme: string): string | undefined {
+/** The variable that names the proxy. Unlike curl, Deno prefers ALL_PROXY, and capitals. */
+export function proxyVariable(
+  read: ReadVariable,
+  ofScheme: string,
+): string | undefined {
   const names = ["ALL_PROXY", "all_proxy", ofScheme, ofScheme.toLowerCase()];
-  const name = names.find((each) => read(each));
+  return names.find((each) => read(each));
+}
+
+function proxyIn(read: ReadVariable, ofScheme: string): string | undefined {
+  const name = proxyVariable(read, ofScheme);
   if (name === undefined) return undefined;
   const address = read(name)!.replace(/^(.*@|\w+:\/\/)|\/$/gs, "");
   return `${address} of ${name}`;

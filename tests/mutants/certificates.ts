@@ -73,4 +73,40 @@ export const certificateMutants: readonly Mutant[] = [{
     from: "options.crowd ? noHandshakeTimer : timeoutMs",
     to: "timeoutMs",
   }],
+}, {
+  name: "certificates: an HTTP connector refuses a self-signed server",
+  job: "integration/http/self_signed",
+  filter: "delivers",
+  edits: [{
+    file: "lib/connectors/shared/http/http_pool.ts",
+    from: "if (!needsLenientTls(error, this.#tls)) throw error;",
+    to: "throw error;",
+  }],
+}, {
+  name: "certificates: an HTTP connector takes any self-signed server",
+  job: "integration/http/self_signed",
+  filter: "sends nothing",
+  edits: [{
+    file: "lib/connectors/shared/http/lenient_tls.ts",
+    from: "rejectUnauthorized: true",
+    to: "rejectUnauthorized: false",
+  }],
+}, {
+  name: "certificates: a cut at a self-signed server goes unseen",
+  job: "integration/http/self_signed",
+  filter: "each cut",
+  edits: [{
+    file: "lib/connectors/shared/http/lenient_client.ts",
+    from: "wasCut?.();",
+    to: "",
+  }],
+}, {
+  name: "certificates: a request to a self-signed server bypasses the proxy",
+  job: "integration/http/self_signed",
+  filter: "proxy",
+  edits: [{
+    file: "lib/connectors/shared/http/lenient_tls.ts",
+    from: "...tunnel && { socket: tunnel },",
+    to: "",
+  }],
 }];

@@ -39,7 +39,10 @@ const inFunction = (at: string, code: string) => [
   on("log", {}),
 ];
 
-/** `hasOwnCheck` is true for the clients that do not use `node:tls`. */
+/**
+ * `hasOwnCheck` is true for the clients that do not use `node:tls`. Those with `isLenient` turn to it for a certificate
+ * of version 1.
+ */
 const clients = {
   service: { stages: (at) => [{ sink: { url: `https://${at}`, tls } }] },
   otlp: {
@@ -125,22 +128,26 @@ const clients = {
   },
   http: {
     hasOwnCheck: true,
+    isLenient: true,
     stages: (at) => [on("http", { url: `https://${at}`, tls })],
   },
   elasticsearch: {
     hasOwnCheck: true,
+    isLenient: true,
     stages: (
       at,
     ) => [on("elasticsearch", { url: `https://${at}`, index: "orders", tls })],
   },
   clickhouse: {
     hasOwnCheck: true,
+    isLenient: true,
     stages: (
       at,
     ) => [on("clickhouse", { url: `https://${at}`, table: "orders", tls })],
   },
   s3: {
     hasOwnCheck: true,
+    isLenient: true,
     stages: (at) => [on("s3", {
       endpoint: `https://${at}`,
       bucket: "shop",
@@ -214,7 +221,7 @@ for (const [name, { runtime, missing }] of Object.entries(runtimes)) {
       );
       const found = {}, wanted = {}, traps = new Map();
       const meet = async (client: string, certificate: string) => {
-        const { stages, prelude, hasOwnCheck } = clients[client];
+        const { stages, prelude, hasOwnCheck, isLenient } = clients[client];
         const id = `${client}-${certificate}`;
         const trap = stack.use(await trapWith(certificate, prelude));
         const record = on("generate", {
@@ -229,7 +236,9 @@ for (const [name, { runtime, missing }] of Object.entries(runtimes)) {
             / (WARN|ERROR) /.test(line) && line.includes(id)
           );
         found[id] = await outcomeOf(trap, code === 0 ? logged : () => stderr);
-        wanted[id] = expected(certificate, Boolean(runtime) && !hasOwnCheck);
+        const usesNodeTls = !hasOwnCheck ||
+          (isLenient && certificate.endsWith("_v1"));
+        wanted[id] = expected(certificate, Boolean(runtime && usesNodeTls));
         traps.set(id, trap);
         await router.ctl("delete", id, "--force");
       };

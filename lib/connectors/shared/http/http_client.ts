@@ -14,7 +14,6 @@ import { throughOwnProxy } from "../../../base/own_proxy.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
 import { systemScheduler } from "../../../base/scheduler.ts";
 import { secretHider } from "../../../base/secret_hider.ts";
-import { withSeenCuts } from "../../../base/seen_cuts.ts";
 import { compressed } from "../formats/compression.ts";
 import type { Compression } from "../formats/format.ts";
 import { takeTurn } from "../connection/dial_turns.ts";
@@ -22,7 +21,8 @@ import { joined } from "../connection/node_buffer.ts";
 import { Shared, type SharedHandle } from "../connection/shared.ts";
 import { type Answer, answerError, isTemporary } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
-import { HttpPool } from "./http_pool.ts";
+import { HttpPool, tlsOptions } from "./http_pool.ts";
+import { type HttpTls, NotConnected } from "./lenient_tls.ts";
 import { httpAnswerBytesMax, httpRequestMs } from "./limits.ts";
 
 /** Requests of a Worker that are open at one server, and younger than `dialTurnMs`. Further requests wait. */
@@ -49,7 +49,7 @@ export interface HttpRequest {
 const pools = new Shared<HttpPool>();
 
 export class HttpClient implements Disposable {
-  readonly #tls: Deno.CreateHttpClientOptions;
+  readonly #tls: HttpTls;
   readonly #headers: Map<string, string>;
   readonly #compression: Compression | undefined;
   #pool: SharedHandle<HttpPool> | undefined;
@@ -58,7 +58,7 @@ export class HttpClient implements Disposable {
   constructor(options: Partial<ClientOptions>, compression?: Compression) {
     this.#compression = compression;
     const { tls, headers, username, password = "" } = options;
-    this.#tls = tlsOptions(tls);
+    this.#tls = tls;
     this.#headers = new Map(headers);
     if (username === undefined) return;
     const login = Buffer.from(`${username}:${password}`).toString("base64");
@@ -127,7 +127,7 @@ export class HttpClient implements Disposable {
     const { signal, deadlineMs = nowMs + httpRequestMs } = request;
     const { origin } = url;
     const { value: pool } = this.#pool ??= pools.take(
-      [origin, this.#tls],
+      [origin, tlsOptions(this.#tls)],
       () => new HttpPool(this.#tls),
     );
     const { client } = pool;
@@ -140,20 +140,15 @@ export class HttpClient implements Disposable {
     signal?.addEventListener("abort", abort);
     try {
       signal?.throwIfAborted();
-      const { method = "GET", isReplacing, lostAnswer = () => {} } = request;
-      const given = request.body as Uint8Array<ArrayBuffer> | undefined;
-      const send = (body: BodyInit | null) =>
-        fetch(url, {
-          method,
-          headers: sent,
-          body,
-          redirect: "manual",
-          signal: over.signal,
-          client,
-        });
-      const response = await (given && isReplacing
-        ? withSeenCuts(given, send, lostAnswer)
-        : send(given ?? null));
+      const { method = "GET", body, isReplacing, lostAnswer = () => {} } =
+        request;
+      const response = await pool.send(client, url, {
+        method,
+        headers: sent,
+        body,
+        signal: over.signal,
+        wasCut: body && isReplacing ? lostAnswer : undefined,
+      });
       const { ok, status, headers } = response;
       const bytes = await firstBytes(response, request.answerBytesMax).catch(
         (error) => {
@@ -175,7 +170,8 @@ export class HttpClient implements Disposable {
           "",
         );
       // The runtime names the step only in its message.
-      const wasConnected = !reason.includes("client error (Connect)");
+      const wasConnected = !(error instanceof NotConnected) &&
+        !reason.includes("client error (Connect)");
       if (wasConnected) request.lostAnswer?.();
       throw new ConveyorError(
         over.signal.aborted ? Code.DeadlineExceeded : Code.Unavailable,
@@ -207,16 +203,6 @@ function withoutTokens(body: Uint8Array, { headers }: HttpRequest): Uint8Array {
   const text = new TextDecoder().decode(body);
   const hidden = secretHider(tokens.map((token) => ["…", token]))(text);
   return hidden === text ? body : Buffer.from(hidden);
-}
-
-/** The option `tls`, as the runtime takes it. */
-export function tlsOptions(
-  tls: ClientOptions["tls"],
-): { caCerts?: string[]; cert?: string; key?: string } {
-  return {
-    ...tls?.ca && { caCerts: [tls.ca] },
-    ...tls?.cert && { cert: tls.cert, key: tls.key! },
-  };
 }
 
 async function firstBytes(

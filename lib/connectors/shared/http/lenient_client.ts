@@ -1,0 +1,176 @@
+/**
+ * Sends requests over the connections of `connectLeniently`, with HTTP/1.1. It acts as `fetch` does with
+ * `redirect: "manual"`, so a connector sees no difference.
+ *
+ *   a POST                          opens a connection, which stays for the next request
+ *   a GET, answered with gzip       the body is unpacked while it is read
+ *   a GET with Range                the body stays as the server has stored it
+ *   a reused connection is cut      node:http of Deno sends the request once more, and `wasCut` is called
+ *   the certificate is refused      NotConnected: the server has seen nothing
+ */
+import {
+  Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  request as httpRequest,
+  type RequestOptions,
+} from "node:http";
+import { type Duplex, pipeline, type Readable } from "node:stream";
+import { finished } from "node:stream/promises";
+import { createBrotliDecompress, createGunzip } from "node:zlib";
+import { messageOf } from "../../../base/errors.ts";
+import { connectionIdleMs } from "../connection/limits.ts";
+import { connectLeniently, type HttpTls, NotConnected } from "./lenient_tls.ts";
+
+const statusesWithoutBody: ReadonlySet<number> = new Set([204, 205, 304]);
+
+export interface LenientRequest {
+  readonly method: string;
+  readonly headers: Headers;
+  readonly body: Uint8Array | undefined;
+  readonly signal: AbortSignal;
+  /** Called if the request is repeated after a cut, because the server can still apply the first one. */
+  readonly wasCut: (() => void) | undefined;
+}
+
+/** The agent gets the options of the request for which it opens a connection. */
+interface DialOptions extends RequestOptions {
+  dial(): Promise<Duplex>;
+}
+
+class DialingAgent extends Agent {
+  override createConnection(
+    options: RequestOptions,
+    done?: (error: Error | null, socket: Duplex) => void,
+  ): undefined {
+    (options as DialOptions).dial().then(
+      (socket) => done?.(null, socket),
+      (error) => done?.(error, undefined as never),
+    );
+  }
+}
+
+export class LenientClient {
+  readonly #tls: HttpTls;
+  readonly #agent: Agent = new DialingAgent({
+    keepAlive: true,
+    timeout: connectionIdleMs,
+  });
+
+  constructor(tls: HttpTls) {
+    this.#tls = tls;
+  }
+
+  /** `signal` also ends the body of the answer. */
+  async send(url: URL, request: LenientRequest): Promise<Response> {
+    const { signal, wasCut } = request;
+    const sent = this.#start(url, request);
+    let firstSocket: Duplex | undefined;
+    sent.once("socket", (socket) => firstSocket = socket);
+    try {
+      const message = await answerOf(sent);
+      if (message.socket !== firstSocket) wasCut?.();
+      return await responseOf(message, request);
+    } catch (error) {
+      sent.destroy();
+      signal.throwIfAborted();
+      // If only the repeat has found no connection, the first request may have arrived.
+      throw firstSocket ? error : new NotConnected(messageOf(error));
+    }
+  }
+
+  /** Closes each connection once it is idle. Idempotent. */
+  close(): void {
+    this.#agent.maxFreeSockets = 0;
+    for (const socket of Object.values(this.#agent.freeSockets).flat()) {
+      socket?.destroy();
+    }
+  }
+
+  #start(url: URL, request: LenientRequest): ClientRequest {
+    const { method, body, signal } = request;
+    const options: DialOptions = {
+      agent: this.#agent,
+      host: url.host,
+      method,
+      path: url.pathname + url.search,
+      headers: sentHeaders(url, request),
+      signal,
+      dial: () => connectLeniently(url, this.#tls, signal),
+    };
+    return httpRequest(options).end(body);
+  }
+}
+
+function sentHeaders(
+  url: URL,
+  { method, headers, body }: LenientRequest,
+): Record<string, string> {
+  const hasLength = body !== undefined || ["POST", "PUT"].includes(method);
+  return {
+    accept: "*/*",
+    "accept-encoding": headers.has("range") ? "identity" : "gzip,br",
+    "user-agent": navigator.userAgent,
+    ...Object.fromEntries(headers),
+    host: url.host,
+    ...hasLength && { "content-length": `${body?.length ?? 0}` },
+  };
+}
+
+function answerOf(sent: ClientRequest): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    sent.on("error", reject);
+    sent.once("close", () => reject(new Error("closed without an answer")));
+    // The reader of the body gets each error too, also one from before its first read.
+    sent.once("response", (message) => resolve(message.on("error", () => {})));
+  });
+}
+
+async function responseOf(
+  message: IncomingMessage,
+  request: LenientRequest,
+): Promise<Response> {
+  const status = message.statusCode ?? 0;
+  const headers = new Headers();
+  for (const [name, values = []] of Object.entries(message.headersDistinct)) {
+    for (const value of values) headers.append(name, value);
+  }
+  const isEmpty = request.method === "HEAD" ||
+    statusesWithoutBody.has(status) || headers.get("content-length") === "0";
+  if (isEmpty) {
+    // Only then is the connection free for the next request.
+    await finished(message.resume());
+    return new Response(null, { status, headers });
+  }
+  const chunks = chunksOf(unpacked(message, request.headers), request.signal);
+  return new Response(ReadableStream.from(chunks), { status, headers });
+}
+
+function unpacked(message: IncomingMessage, sent: Headers): Readable {
+  if (sent.has("range") || sent.get("accept-encoding") === "identity") {
+    return message;
+  }
+  // The reader of the last stream gets the error of the pipeline.
+  const through = (unpacker: Duplex) => pipeline(message, unpacker, () => {});
+  switch (message.headers["content-encoding"]) {
+    case "gzip":
+      return through(createGunzip());
+    case "br":
+      return through(createBrotliDecompress());
+    default:
+      return message;
+  }
+}
+
+/** An answer without a length ends with its connection, so an abort would look like its end. */
+async function* chunksOf(
+  body: Readable,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  try {
+    for await (const chunk of body) yield new Uint8Array(chunk);
+  } catch (error) {
+    throw signal.aborted ? signal.reason : error;
+  }
+  signal.throwIfAborted();
+}
