@@ -205,7 +205,11 @@ export class RunningRouter {
     const token = options.guard.asksForOwner
       ? started.add(new OwnerToken(options.dataDir))
       : undefined;
-    const known = { members: node.gate.runs, founders: options.founders };
+    const known = {
+      members: node.gate.runs,
+      founders: options.founders,
+      state: node.replicated.state,
+    };
     const gated = (server: RpcServer): ServiceHost =>
       token
         ? new OwnerGate(server, { ...known, token, host: records.host })

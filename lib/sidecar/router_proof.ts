@@ -3,7 +3,7 @@ import type { Method } from "../../proto/service.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { bearerOf } from "../core/net/access/access.ts";
 import type { Guard } from "../core/net/access/guard.ts";
-import { answerWithoutWords } from "../core/net/access/service_words.ts";
+import { answerWithoutWords } from "../core/net/access/answer_words.ts";
 import { tokenKey } from "../core/net/access/tokens_file.ts";
 import type { CallContext } from "../core/net/rpc/handler.ts";
 

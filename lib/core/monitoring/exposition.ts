@@ -2,7 +2,12 @@
  * Formats metrics for Prometheus (text format 0.0.4), and as a flat list of numbers. The format is
  * one page long. Client libraries would add registries of their own.
  */
-import type { Metric, MetricSource, Sample } from "./sample.ts";
+import {
+  knownLabels,
+  type Metric,
+  type MetricSource,
+  type Sample,
+} from "./sample.ts";
 
 /** The content type of the text format. */
 export const expositionType = "text/plain; version=0.0.4; charset=utf-8";
@@ -69,9 +74,10 @@ function seriesOf(
 }
 
 function labelsOf(labels: Sample["labels"]): string {
-  return Object.entries(labels).map(([name, value]) =>
-    `${name}="${escaped(value).replaceAll('"', '\\"')}"`
-  ).join();
+  return Object.entries(labels).map(([name, value]) => {
+    const shown = knownLabels.has(name) ? value : "(hidden)";
+    return `${name}="${escaped(shown).replaceAll('"', '\\"')}"`;
+  }).join();
 }
 
 function escaped(text: string): string {

@@ -26,6 +26,23 @@ export interface Sample {
   readonly value: number;
 }
 
+/**
+ * A viewer reads each metric, so a label holds an id, an address or a word of Conveyor, and never a text from a record,
+ * a server or a user's code. The value of a label that is not listed here is hidden.
+ */
+export const knownLabels: ReadonlySet<string> = new Set([
+  "kind",
+  "pipeline",
+  "reason",
+  "service",
+  "severity",
+  "stage",
+  "unit",
+  "url",
+  "use",
+  "version",
+]);
+
 /** Reads all metrics of a part. */
 export type MetricSource = () => Iterable<Metric>;
 

@@ -8,7 +8,7 @@ import {
 } from "../../core/cluster/state/pipeline_outline.ts";
 import { selectServices } from "../../core/cluster/state/selection.ts";
 import type { State } from "../../core/cluster/state/state.ts";
-import { troubleWithoutWords } from "../../core/net/access/service_words.ts";
+import { shownText } from "../../core/net/access/service_words.ts";
 import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 import { serviceTypeText } from "./service_uses.ts";
 import type { PipelineList } from "./shown_parts.ts";
@@ -48,7 +48,7 @@ export class FailingServices {
           each.stageId === ids.stage(outline.id)
         );
         for (const [whole, places] of traffic.troubles) {
-          const trouble = hasWords ? whole : troubleWithoutWords(whole);
+          const trouble = hasWords ? whole : shownText("trouble", whole);
           this.#add(state, { outline, traffic, trouble, places });
         }
         if (hang === undefined) continue;

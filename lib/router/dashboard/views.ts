@@ -15,11 +15,9 @@ import {
 } from "../../core/cluster/state/position_page.ts";
 import type { State } from "../../core/cluster/state/state.ts";
 import type { RegisteredService } from "../../core/cluster/state/types.ts";
+import { problemsWithoutWords } from "../../core/net/access/answer_words.ts";
 import type { Reach } from "../../core/net/access/reach.ts";
-import {
-  errorWithoutWords,
-  problemsWithoutWords,
-} from "../../core/net/access/service_words.ts";
+import { shownText } from "../../core/net/access/service_words.ts";
 import { cursorsInWords } from "../hosting/stages/replicated_cursors.ts";
 import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 import { bannerOf } from "./banner.ts";
@@ -56,7 +54,7 @@ import type {
   SourceView,
   View,
 } from "./types.ts";
-import { viewWithoutWords } from "./view_words.ts";
+import { frameWithoutWords } from "./view_words.ts";
 
 /** With an older record in flight, the banner is not green. */
 const longWaitMs = 20_000;
@@ -104,7 +102,7 @@ export async function frameOf(
     );
   }
   const deadLetters = letterCount(survey.letters);
-  return {
+  const frame: Frame = {
     nowMs: systemClock.nowMs(),
     nodeId,
     deadLetters,
@@ -114,8 +112,9 @@ export async function frameOf(
     problems: bannerOf(report, view.kind === "pipeline" ? view.graph.id : ""),
     missing: firstRows(survey.missing),
     intervalMs: Math.max(surveyMs, parts.survey.watchedPauseMs),
-    view: hasWords ? view : viewWithoutWords(view),
+    view,
   };
+  return hasWords ? frame : frameWithoutWords(frame);
 }
 
 /** A slow or silent service is no problem at first, but its producers wait already. */
@@ -313,7 +312,7 @@ function serviceRow(
     type: serviceTypeText(identity.serviceType),
     address: endpoint ? `${hostInUrl(endpoint.host)}:${endpoint.port}` : "",
     health: healthText(service, health.status),
-    message: hasWords ? health.message : errorWithoutWords(health.message),
+    message: hasWords ? health.message : shownText("error", health.message),
     leaseMs: service.leaseTtlMs,
     heardAtMs: heartbeats(identity.serviceId),
   };

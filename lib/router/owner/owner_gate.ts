@@ -3,6 +3,7 @@
  * It wraps only the handlers of owner_methods.ts, so pushes take the same path as without it.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { GetCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
 import type { JoinRequest } from "../../../proto/messages/cluster.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
@@ -21,7 +22,7 @@ import { isRouterSecret } from "../../core/net/access/router_secret.ts";
 import {
   answerWithoutWords,
   wholeOf,
-} from "../../core/net/access/service_words.ts";
+} from "../../core/net/access/answer_words.ts";
 import type {
   CallContext,
   Handlers,
@@ -29,6 +30,8 @@ import type {
 } from "../../core/net/rpc/handler.ts";
 import { withoutSecrets } from "../../pipelines/plan/hidden_secrets.ts";
 import { checkedPlan } from "../handlers/admin/pipeline_checks.ts";
+import { isStageState } from "../handlers/checkpoint/stage_state.ts";
+import type { HasPipelines } from "../handlers/shown_calls.ts";
 import type { OwnerToken } from "./owner_token.ts";
 
 export interface OwnerGateParts {
@@ -36,6 +39,7 @@ export interface OwnerGateParts {
   readonly members: Pick<PeerRuns, "hasSecretDigest">;
   readonly founders: readonly string[];
   readonly host: ConnectorHost;
+  readonly state: HasPipelines;
 }
 
 type AnyHandler = (request: unknown, call: CallContext) => unknown;
@@ -95,6 +99,17 @@ export class OwnerGate implements ServiceHost {
         return this.#isOwner(call) || this.#isMember(call)
           ? answer
           : this.#hidden(method, answer, call);
+      };
+    }
+    if (need === "for stage state") {
+      return async (request, call) => {
+        // The handler brings the state up to date.
+        const answer = await handler(request, call);
+        const { serviceId } = request as GetCheckpointRequest;
+        if (isStageState(this.#parts.state.pipelines, serviceId)) {
+          this.#requireOwnerOrMember("always", call);
+        }
+        return answer;
       };
     }
     if (need === "for errors") {

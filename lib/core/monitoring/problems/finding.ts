@@ -22,7 +22,7 @@ export interface Finding extends Pick<Problem, "stage"> {
   readonly text: string;
   /** A message that may quote a record. It is shown and logged, but never stored. */
   readonly detail?: string | undefined;
-  /** Set if `detail` is the error of a stage, which only callers with the right to see records get. */
+  /** Set if `detail` is an error, which only callers with the right to see records get. */
   readonly code?: string | undefined;
   /** What the history may keep of `detail`. */
   readonly cause?: string | undefined;

@@ -9,6 +9,7 @@ import { log, warningOnce } from "../../../base/log.ts";
 import { timestampOf } from "../../../base/wire_time.ts";
 import { problemsListedMax } from "../limits.ts";
 import { keyOf } from "./finding.ts";
+import { plainDetails } from "./usual_causes.ts";
 import { beginMsOf, endMsOf } from "./merged_report.ts";
 
 /** Entries of one problem in the history. The shortest is removed. */
@@ -150,7 +151,7 @@ function endedOf({ beganMs, endedMs, isOpen, ...kept }: Stored): Ended {
     ...kept,
     places: [...kept.places],
     related: kept.related ?? [],
-    detail: isOpen ? "it was open when the router stopped" : "",
+    detail: isOpen ? plainDetails.interrupted : "",
     beganAt: timestampOf(beganMs),
     endedAt: timestampOf(endedMs),
   };

@@ -16,6 +16,7 @@ import { problemLookMs, undecidedMsMax } from "../limits.ts";
 import type { Metric } from "../sample.ts";
 import { problemWithRelated } from "../../../base/related.ts";
 import { type Finder, type Finding, listed, type ShownIds } from "./finding.ts";
+import { plainDetails } from "./usual_causes.ts";
 import { ProblemHistory } from "./history.ts";
 import { problemKinds } from "./kinds.ts";
 import { mergedReport } from "./merged_report.ts";
@@ -133,7 +134,7 @@ export class ProblemList {
     );
     for (const [key, entry] of this.#entries) {
       if (found.has(key)) continue;
-      entry.finding = { ...entry.finding, detail: "it seems to be over" };
+      entry.finding = { ...entry.finding, detail: plainDetails.over };
       entry.endsMs ??= nowMs + entry.endsAfterMs;
       if (nowMs < entry.endsMs) continue;
       this.#entries.delete(key);
@@ -255,6 +256,7 @@ function findingsOf(finder: Finder): Finding[] {
     return [{
       kind: "no_news",
       text: "A check for problems has failed",
+      code: "INTERNAL",
       detail: messageOf(error),
       nextStep: "Report this as a bug",
     }];

@@ -34,6 +34,12 @@ const known = new RegExp(`\\b(?:${phrases.join("|")})(?!\\w)`, "gi");
 const namedInCause = new RegExp(`(?:^|, )${named}`, "gi");
 const phrasesMax = 5;
 
+/** The details that a problem of any kind can have. */
+export const plainDetails = {
+  over: "it seems to be over",
+  interrupted: "it was open when the router stopped",
+} as const;
+
 export function knownPhrases(message: string): string[] {
   return [...new Set(message.match(known))].slice(0, phrasesMax);
 }

@@ -14,7 +14,7 @@ import { type Access, type Credentials, missingRole } from "./access.ts";
 import { CallLimit, refusalOfMethod } from "./call_limit.ts";
 import { type CallLimits, gatedCalls } from "./gated_calls.ts";
 import { type Role, seesRecords } from "./roles.ts";
-import { wordFilterAt } from "./service_words.ts";
+import { wordFilterAt } from "./answer_words.ts";
 import { Reach } from "./reach.ts";
 import type { Caller } from "./tokens_file.ts";
 import { permittedAt } from "./method_roles.ts";

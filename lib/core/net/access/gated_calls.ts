@@ -2,7 +2,7 @@
 import type { grpc } from "../runtime/grpc.ts";
 import type { Reach } from "./reach.ts";
 import type { Role } from "./roles.ts";
-import type { WordFilter } from "./service_words.ts";
+import type { WordFilter } from "./answer_words.ts";
 
 export interface GatedCall {
   /** The name of the caller's token or certificate. */

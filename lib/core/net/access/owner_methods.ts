@@ -7,6 +7,7 @@
  * - `for default grants`: its request has pipelines, whose stages may use what only the owner has.
  * - `for secrets`: its answer has pipelines or errors. Without the token, their secrets and the words of services are hidden.
  * - `for errors`: it serves other routers, and its answer has errors. Any other caller gets them without their words.
+ * - `for stage state`: its request can name the state of a connector or a function, which can quote a record.
  * - `for routers`: it serves other routers, and can store or run any connector, or change the members.
  * - `for further routers`: as before, but a router at the address of a founder needs no token.
  */
@@ -15,6 +16,7 @@ export type OwnerNeed =
   | "for default grants"
   | "for secrets"
   | "for errors"
+  | "for stage state"
   | "for routers"
   | "for further routers";
 
@@ -59,6 +61,9 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
     "conveyor.history.PipelineHistory": ["GetVersion"],
   },
   "for errors": { "conveyor.sidecar.SidecarDataPlane": ["GetActivity"] },
+  "for stage state": {
+    "conveyor.checkpoint.CheckpointService": ["GetCheckpoint"],
+  },
   "for routers": {
     "conveyor.cluster.ClusterService": [
       "Propose",

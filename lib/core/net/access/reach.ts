@@ -44,7 +44,8 @@ export type NameKind =
   | "sharedSource";
 
 const progressForm = /^(.*) \(pipeline (.*)\)$/s;
-const cursorEnding = /\/(\d+\/(start\/)?|rewind\/)$/;
+/** Follows the name of a source in the key of a cursor. */
+export const cursorEnding: RegExp = /\/(\d+\/(start\/)?|rewind\/)$/;
 const routersKey = /^conveyor(-turns)?\//;
 
 /**

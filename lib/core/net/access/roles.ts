@@ -1,3 +1,4 @@
+// Pure
 /** The roles of callers. Each token and each certificate name has one role. */
 
 /**

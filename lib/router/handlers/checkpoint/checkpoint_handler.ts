@@ -34,6 +34,7 @@ import type { Flow } from "../../../core/flow/front/flow.ts";
 import { assignmentKeysPrefix } from "../../../core/pull/stored_assignment.ts";
 import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
 import type { Reach } from "../../../core/net/access/reach.ts";
+import { seesRecords } from "../../../core/net/access/roles.ts";
 import { audit } from "../audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
 import { bySource, holdsIn } from "./offset_maps.ts";
@@ -44,6 +45,7 @@ import {
   type OffsetQuestion,
 } from "./source_offsets_answer.ts";
 import { SourceResets } from "./source_resets.ts";
+import { isStageState } from "./stage_state.ts";
 
 /** A stored state can have checkpoints of turns, whose service ids begin with this. Users cannot take these ids. */
 export const turnKeysPrefix = "conveyor-turns/";
@@ -260,10 +262,16 @@ export class CheckpointHandler implements CheckpointHandlers {
 
   getCheckpoint: CheckpointHandlers["getCheckpoint"] = async (
     { serviceId },
-    { signal },
+    { signal, role },
   ) => {
     requiredString("service_id", serviceId);
-    const { checkpoints } = await this.#replicated.upToDate(signal);
+    const { checkpoints, pipelines } = await this.#replicated.upToDate(signal);
+    if (!seesRecords(role) && isStageState(pipelines, serviceId)) {
+      throw new ConveyorError(
+        Code.PermissionDenied,
+        `Cannot read the checkpoint "${serviceId}": it holds the state of a connector or a function, which can quote a record. Use a token of the role operator`,
+      );
+    }
     const checkpoint = checkpoints.get(serviceId);
     if (checkpoint === undefined) return { found: false };
     const { checkpointId, data, sourceOffsets, createdAtMs } = checkpoint;
@@ -330,8 +338,10 @@ export class CheckpointHandler implements CheckpointHandlers {
     const offsets = sourceIds.map((id) =>
       [id, state.offsets.list(id)] as const
     );
+    const ofServices = state.checkpointsOf(pipeline)
+      .filter(({ serviceId }) => !isStageState(state.pipelines, serviceId));
     return {
-      serviceCheckpoints: state.checkpointsOf(pipeline).map(
+      serviceCheckpoints: ofServices.map(
         ({ serviceId, checkpointId, data, createdAtMs }) => ({
           serviceId,
           checkpointId,

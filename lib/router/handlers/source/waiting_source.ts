@@ -3,7 +3,7 @@ import type { PushInit } from "../../../../proto/messages/sidecar.ts";
 import { quote } from "../../../base/errors.ts";
 import type { Flow } from "../../../core/flow/front/flow.ts";
 import { seesRecords } from "../../../core/net/access/roles.ts";
-import { troubleWithoutWords } from "../../../core/net/access/service_words.ts";
+import { shownText } from "../../../core/net/access/service_words.ts";
 import { sentenceFor } from "../../../core/net/access/shown_sentences.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
 import { textOf } from "../stage_status.ts";
@@ -29,7 +29,7 @@ export function waitingReason(
       // The error can be about the record of another producer.
       const whole = textOf(stage.trouble);
       const text = sentenceFor(
-        seesRecords(role) ? whole : troubleWithoutWords(whole),
+        seesRecords(role) ? whole : shownText("trouble", whole),
         stage.trouble.related,
         reach,
       );

@@ -3,6 +3,7 @@ import {
   exposition,
   numbers,
 } from "../../../../lib/core/monitoring/exposition.ts";
+import { knownLabels } from "../../../../lib/core/monitoring/sample.ts";
 import { type Metric, single } from "../../../../lib/core/monitoring/sample.ts";
 
 const settled: Metric = {
@@ -46,4 +47,21 @@ Deno.test("numbers() returns each value by its name and labels", () => {
     }]]),
     new Map([["up", 1], ['settled_total{pipeline="x"}', 2]]),
   );
+});
+
+Deno.test("the value of a label is hidden unless the label is known", () => {
+  const samples = [{ labels: { stage: "in", error: "ada" }, value: 1 }];
+  const series = numbers([
+    () => [{ name: "t", kind: "gauge", help: "", samples }],
+  ]);
+  assertEquals([...series.keys()], ['t{stage="in",error="(hidden)"}']);
+});
+
+Deno.test("each label in the manual is known", () => {
+  const page = Deno.readTextFileSync(
+    new URL("../../../../docs/reference/metrics.md", import.meta.url),
+  );
+  const labels = page.matchAll(/^\| `conveyor_\w+` *\|([^|]*)/gm)
+    .flatMap(([, cell]) => cell.match(/(?<=`)\w+(?=`)/g) ?? []);
+  assertEquals(new Set(labels), knownLabels);
 });

@@ -10,7 +10,10 @@ Deno.test("Histogram has cumulative buckets that include their bound", () => {
   histogram.observe(10, 500);
   histogram.observe(11, 1_000);
   histogram.observe(1e6, 1);
-  const samples = [...histogram.samples(), ...histogram.samples({ a: "b" })];
+  const samples = [
+    ...histogram.samples(),
+    ...histogram.samples({ stage: "b" }),
+  ];
   const values = numbers([
     () => [{ name: "t", kind: "histogram", help: "", samples }],
   ]);
@@ -20,7 +23,7 @@ Deno.test("Histogram has cumulative buckets that include their bound", () => {
     ),
     [0, 500, 1_500, 1_500, 1_501],
   );
-  assertEquals(values.get('t_bucket{a="b",le="0.01"}'), 500);
+  assertEquals(values.get('t_bucket{stage="b",le="0.01"}'), 500);
   assertEquals([values.get("t_sum"), values.get("t_count")], [1_016, 1_501]);
 });
 

@@ -1,20 +1,27 @@
 import { assertEquals } from "@std/assert";
-import { viewWithoutWords } from "../../../../lib/router/dashboard/view_words.ts";
+import { frameWithoutWords } from "../../../../lib/router/dashboard/view_words.ts";
 
-Deno.test("viewWithoutWords() leaves the code of each error in each graph", () => {
+Deno.test("frameWithoutWords() leaves the code of each error in each graph", () => {
   const troubles = [{ reason: "INTERNAL: secret", places: ["router 1"] }];
   const graph = { stages: [{ lagError: "secret", troubles }] };
+  const mirrors = [{ tables: { rows: [{ waitsFor: "a fix: secret" }] } }];
   for (
-    const view of [{ kind: "overview", graphs: [graph] }, {
-      kind: "pipeline",
-      graph,
-      mirrors: [{ tables: { rows: [{ waitsFor: "a fix: secret" }] } }],
-    }]
+    const view of [
+      { kind: "overview", graphs: [graph] },
+      { kind: "pipeline", graph, mirrors },
+    ]
   ) {
-    const text = JSON.stringify(viewWithoutWords(view));
+    const text = JSON.stringify(frameWithoutWords({ view }));
     assertEquals(text.match(/secret|INTERNAL|router 1/g), [
       "INTERNAL",
       "router 1",
     ]);
   }
+});
+
+Deno.test("frameWithoutWords() hides a text without a class", () => {
+  const view = { kind: "nodes", nodes: [{ id: 1, extra: ["secret"] }] };
+  assertEquals(frameWithoutWords({ view }).view.nodes, [
+    { id: 1, extra: ["only an operator sees the whole error"] },
+  ]);
 });
