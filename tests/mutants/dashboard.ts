@@ -72,8 +72,15 @@ export const dashboardMutants: readonly Mutant[] = [
     "the checkpoints of a pipeline have the cursors of its connectors",
     "integration/access/failures_marker",
     "lib/router/handlers/checkpoint/checkpoint_handler.ts",
-    "!isStageState(state.pipelines, serviceId)",
+    "!isStageState(state, serviceId)",
     "serviceId",
+  ),
+  mutant(
+    "a source's token reads the cursor of a removed stage",
+    "lib/router/handlers/checkpoint/checkpoint_handler",
+    "lib/router/handlers/checkpoint/stage_state.ts",
+    "[present, ...earlier]",
+    "[present]",
   ),
   mutant(
     "another user reads the notes of a mirror",

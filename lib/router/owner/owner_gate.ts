@@ -30,8 +30,10 @@ import type {
 } from "../../core/net/rpc/handler.ts";
 import { withoutSecrets } from "../../pipelines/plan/hidden_secrets.ts";
 import { checkedPlan } from "../handlers/admin/pipeline_checks.ts";
-import { isStageState } from "../handlers/checkpoint/stage_state.ts";
-import type { HasPipelines } from "../handlers/shown_calls.ts";
+import {
+  isStageState,
+  type PipelineVersions,
+} from "../handlers/checkpoint/stage_state.ts";
 import type { OwnerToken } from "./owner_token.ts";
 
 export interface OwnerGateParts {
@@ -39,7 +41,7 @@ export interface OwnerGateParts {
   readonly members: Pick<PeerRuns, "hasSecretDigest">;
   readonly founders: readonly string[];
   readonly host: ConnectorHost;
-  readonly state: HasPipelines;
+  readonly state: PipelineVersions;
 }
 
 type AnyHandler = (request: unknown, call: CallContext) => unknown;
@@ -106,7 +108,7 @@ export class OwnerGate implements ServiceHost {
         // The handler brings the state up to date.
         const answer = await handler(request, call);
         const { serviceId } = request as GetCheckpointRequest;
-        if (isStageState(this.#parts.state.pipelines, serviceId)) {
+        if (isStageState(this.#parts.state, serviceId)) {
           this.#requireOwnerOrMember("always", call);
         }
         return answer;

@@ -265,14 +265,14 @@ export class CheckpointHandler implements CheckpointHandlers {
     { signal, role },
   ) => {
     requiredString("service_id", serviceId);
-    const { checkpoints, pipelines } = await this.#replicated.upToDate(signal);
-    if (!seesRecords(role) && isStageState(pipelines, serviceId)) {
+    const state = await this.#replicated.upToDate(signal);
+    if (!seesRecords(role) && isStageState(state, serviceId)) {
       throw new ConveyorError(
         Code.PermissionDenied,
         `Cannot read the checkpoint "${serviceId}": it holds the state of a connector or a function, which can quote a record. Use a token of the role operator`,
       );
     }
-    const checkpoint = checkpoints.get(serviceId);
+    const checkpoint = state.checkpoints.get(serviceId);
     if (checkpoint === undefined) return { found: false };
     const { checkpointId, data, sourceOffsets, createdAtMs } = checkpoint;
     const createdAt = timestampOf(createdAtMs);
@@ -339,7 +339,7 @@ export class CheckpointHandler implements CheckpointHandlers {
       [id, state.offsets.list(id)] as const
     );
     const ofServices = state.checkpointsOf(pipeline)
-      .filter(({ serviceId }) => !isStageState(state.pipelines, serviceId));
+      .filter(({ serviceId }) => !isStageState(state, serviceId));
     return {
       serviceCheckpoints: ofServices.map(
         ({ serviceId, checkpointId, data, createdAtMs }) => ({

@@ -5,6 +5,8 @@ import { offsetsPerTurn } from "../../../../../lib/router/handlers/checkpoint/so
 import { Loopback } from "../../../../../lib/core/net/rpc/loopback.ts";
 import { CheckpointHandler } from "../../../../../lib/router/handlers/checkpoint/checkpoint_handler.ts";
 import { watermarkIdleMs } from "../../../../../lib/router/handlers/checkpoint/global_watermark.ts";
+import { codecOf } from "../../../../../proto/codec.ts";
+import { schema } from "../../../../../proto/schema.ts";
 import {
   adminService,
   checkpointService,
@@ -279,6 +281,47 @@ Deno.test("saveCheckpoint() stores the latest checkpoint of a service for every 
   });
   assert(message.checkpointId.length > 0);
   assertEquals((await get(a!)).checkpointId, message.checkpointId);
+});
+
+Deno.test("getCheckpoint() refuses a source the cursor of a connector, also after its stage is gone", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const handler = new CheckpointHandler(replicated, committedFlow);
+  const { signal } = new AbortController();
+  const get = async (serviceId: string, role = "source") =>
+    await handler.getCheckpoint({ serviceId }, { signal, role });
+  const keys = ["orders/in", "orders/in/1/", "orders/in/0/start/"];
+  for (const serviceId of [...keys, "orders/own"]) {
+    await replicated.change("save", {
+      saveCheckpoint: { serviceId, checkpointId: "conveyor/cursor" },
+    });
+  }
+  const configCodec = codecOf(
+    schema.lookupType("conveyor.router.PipelineConfig"),
+  );
+  const ofServices = pipelineConfig();
+  const hosted = pipelineConfig({
+    stages: ofServices.stages.with(0, {
+      ...ofServices.stages[0],
+      serviceSelector: undefined,
+      connector: { name: "generate", options: "{}" },
+    }),
+  });
+  const change = { pipelineId: "orders", author: "ada" };
+  for (
+    const command of [
+      { createPipeline: { ...change, config: configCodec.encode(hosted) } },
+      { updatePipeline: { ...change, config: configCodec.encode(ofServices) } },
+      { deletePipeline: { ...change, force: true } },
+    ]
+  ) {
+    await replicated.change("change the pipeline", command);
+    for (const key of keys) {
+      await rejection(get(key), Code.PermissionDenied);
+      assert((await get(key, "operator")).found);
+    }
+    assert((await get("orders/own")).found);
+  }
 });
 
 Deno.test("saveCheckpoint() refuses an oversized checkpoint, and keeps the previous one", async () => {
