@@ -97,7 +97,16 @@ export const certificateMutants: readonly Mutant[] = [{
   filter: "each cut",
   edits: [{
     file: "lib/connectors/shared/http/lenient_client.ts",
-    from: "wasCut?.();",
+    from: "request.wasCut?.();",
+    to: "",
+  }],
+}, {
+  name: "certificates: an aborted request to a self-signed server is repeated",
+  job: "integration/http/self_signed",
+  filter: "not sent again",
+  edits: [{
+    file: "lib/connectors/shared/http/lenient_client.ts",
+    from: "sent.reusedSocket = false;",
     to: "",
   }],
 }, {

@@ -16,6 +16,7 @@ import net from "node:net";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { advice } from "../../../lib/base/advice.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
+import { inTime } from "../../../lib/base/pause.ts";
 import {
   HttpClient,
   type HttpRequest,
@@ -206,6 +207,30 @@ test("each cut of a replacing request counts as a lost answer, also if its repea
   assertEquals(await put(3_000_000, "answer"), [true, 0]);
   assertEquals(await put(5, "stop"), [false, 1]);
   assertEquals(await put(5), [false, 0]);
+});
+
+test("a request on a reused connection ends at its deadline or a broken answer, and is not sent again", async (folder) => {
+  const own = await selfSigned(folder);
+  await using server = await serve(own, {
+    ...usualAnswers,
+    "/half": (it) => it.socket!.end("HTTP/1.1 200 OK\r\nconte"),
+    "/noise": (it) => it.socket!.write("no HTTP at all\r\n\r\n"),
+  });
+  for (const path of ["/silent", "/half", "/noise"]) {
+    using client = new HttpClient({ tls: { ca: own.cert } });
+    await Promise.all([client.send(server.at()), client.send(server.at())]);
+    server.seen.length = 0;
+    let lost = 0;
+    const sending = client.send(new URL(path, server.at()), {
+      method: "POST",
+      body: new TextEncoder().encode("order"),
+      deadlineMs: systemClock.monotonicMs() + 2_000,
+      lostAnswer: () => lost++,
+    });
+    assert(await inTime(10_000, assertRejects(() => sending)), path);
+    await until(() => server.sockets.size === 0);
+    assertEquals([path, server.seen.length, lost], [path, 1, 1]);
+  }
 });
 
 test("a client shows its certificate to a server with only a common name, and keeps one connection until it closes", async (folder) => {

@@ -5,7 +5,8 @@
  *   a POST                          opens a connection, which stays for the next request
  *   a GET, answered with gzip       the body is unpacked while it is read
  *   a GET with Range                the body stays as the server has stored it
- *   a reused connection is cut      node:http of Deno sends the request once more, and `wasCut` is called
+ *   a reused connection is cut      the request is sent once more, and `wasCut` is called
+ *   `signal` ends a request         it is not sent again
  *   the certificate is refused      NotConnected: the server has seen nothing
  */
 import {
@@ -38,6 +39,9 @@ interface DialOptions extends RequestOptions {
   dial(): Promise<Duplex>;
 }
 
+/** No byte of an answer has come. The server may have closed the connection while it was idle. */
+class ReusedConnectionCut extends Error {}
+
 class DialingAgent extends Agent {
   override createConnection(
     options: RequestOptions,
@@ -63,19 +67,18 @@ export class LenientClient {
 
   /** `signal` also ends the body of the answer. */
   async send(url: URL, request: LenientRequest): Promise<Response> {
-    const { signal, wasCut } = request;
-    const sent = this.#start(url, request);
-    let firstSocket: Duplex | undefined;
-    sent.once("socket", (socket) => firstSocket = socket);
     try {
-      const message = await answerOf(sent);
-      if (message.socket !== firstSocket) wasCut?.();
-      return await responseOf(message, request);
+      return await this.#sendOnce(url, request);
     } catch (error) {
-      sent.destroy();
-      signal.throwIfAborted();
+      if (!(error instanceof ReusedConnectionCut)) throw error;
+    }
+    try {
+      const response = await this.#sendOnce(url, request);
+      request.wasCut?.();
+      return response;
+    } catch (error) {
       // If only the repeat has found no connection, the first request may have arrived.
-      throw firstSocket ? error : new NotConnected(messageOf(error));
+      throw error instanceof NotConnected ? new Error(error.message) : error;
     }
   }
 
@@ -84,6 +87,27 @@ export class LenientClient {
     this.#agent.maxFreeSockets = 0;
     for (const socket of Object.values(this.#agent.freeSockets).flat()) {
       socket?.destroy();
+    }
+  }
+
+  async #sendOnce(url: URL, request: LenientRequest): Promise<Response> {
+    const sent = this.#start(url, request);
+    const isReused = sent.reusedSocket;
+    // With this flag, Deno 2.9.10 repeats even an aborted request, and nothing can abort that repeat.
+    sent.reusedSocket = false;
+    let isConnected = false, hasHeard = false;
+    sent.once("socket", (socket) => {
+      isConnected = true;
+      socket.once("data", () => hasHeard = true);
+    });
+    try {
+      return await responseOf(await answerOf(sent), request);
+    } catch (error) {
+      sent.destroy();
+      request.signal.throwIfAborted();
+      const reason = messageOf(error);
+      if (isReused && !hasHeard) throw new ReusedConnectionCut(reason);
+      throw isConnected ? error : new NotConnected(reason);
     }
   }
 
