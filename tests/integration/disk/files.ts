@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { existsSync, readFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { openDatabaseFile } from "../../../lib/base/database_file.ts";
 import { type Head, unsealHead } from "../../../lib/connectors/disk/head.ts";
 import {
   type BufferPaths,
@@ -14,7 +15,10 @@ export function bufferFiles(dataDir: string, pipelineId: string): BufferPaths {
 }
 
 export function headIn(file: string): Head {
-  using database = new DatabaseSync(file, { readOnly: true, timeout: 5_000 });
+  using database = openDatabaseFile(
+    file,
+    (at) => new DatabaseSync(at, { readOnly: true, timeout: 5_000 }),
+  );
   const { sealed } = database.prepare("select sealed from head").get()!;
   return unsealHead(`${sealed}`)!;
 }
