@@ -176,17 +176,15 @@ for (const how of ["removed", "emptied"]) {
 }
 
 worldTest(
-  "a dead letter waits for a second router, unless a router is too old for spares",
+  "a dead letter waits for a second router",
   async (world, [one, two, three]) => {
     await Promise.all([world.kill(two), world.kill(three)]);
     await assertRejects(() => put(one, 1), Error, "on a second router");
     assertEquals(one.run!.letters.count, 0);
-    two.isOld = true;
     await world.start(two);
     await put(one, 2);
-    assertEquals(world.holderOf(one), undefined);
-    await world.start(three);
-    await until(() => world.holderOf(one) === three);
+    assertEquals(one.run!.letters.count, 1);
+    await until(() => world.holderOf(one) === two);
   },
 );
 
