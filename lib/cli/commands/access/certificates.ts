@@ -18,7 +18,7 @@ export interface KeyPair {
 
 const authorityDays = 20 * 365;
 const certificateDays = 5 * 365;
-/** Browsers see this certificate. macOS and iOS refuse one that is valid for more than 825 days. */
+/** The dashboard serves this certificate. macOS and iOS refuse a certificate that lasts more than 825 days. */
 const routerCertificateDays = 820;
 /** A certificate is valid this long before it was made, because the clocks of machines differ. */
 const backdatedDays = 1;

@@ -27,7 +27,7 @@ async function newLink(session: Call["session"]): Promise<string> {
   }
 }
 
-/** A user who has the page knows its address, which is not the one that the command needs. */
+/** A user can mistake the address of the page for the gRPC address, which the command needs. */
 function withNextStep(error: unknown, session: Call["session"]): unknown {
   if (!(error instanceof ConveyorError)) return error;
   const isWebServer = error instanceof UnansweredError &&

@@ -78,7 +78,7 @@ export async function userKeys(
   };
 }
 
-/** Each `credential_source` of the profile, and of those that it builds on. */
+/** Each `credential_source` of the profile and of its source profiles. */
 function credentialSources(profile: string, profiles: AwsProfiles): string[] {
   const sources: string[] = [];
   const names = new Set([profile]);
