@@ -28,7 +28,10 @@ Deno.test("status and the metrics show a buffer, and delete needs force for its 
   assert(figure("bytes") > 3e6 && figure("reach_seconds") > 0);
 
   await router.ctl("disable", "orders");
-  assertMatch((await router.ctl("delete", "orders")).stderr, /300 rec.*force/);
+  assertMatch(
+    (await router.ctl("delete", "orders")).stderr,
+    /holds 300 records.*enable it.*force/,
+  );
   assertEquals((await router.ctl("delete", "orders", "--force")).code, 0);
   assertEquals(globSync(`${router.folder}/data/buffer*/*`), []);
 });

@@ -174,6 +174,15 @@ export class AdminHandler implements AdminHandlers {
       ids = shownIds(pipelines, pipelineId);
     const plan = stored && storedPlan(stored);
     if (!force) {
+      // A buffer comes first, because the records in flight are only a part of what it holds.
+      const held = plan && !plan.config.enabled
+        ? await this.hosted.holds(plan)
+        : [];
+      if (held.length > 0) {
+        const error = `Cannot delete pipeline "${id}": ${held.join("; ")}; ` +
+          'enable it until they are delivered, or use "force"';
+        return { success: false, error };
+      }
       await using search = this.pending.search(pipelineId);
       const found = await pendingNow(search, context);
       const holders = found.filter(({ records }) => records > 0);
@@ -185,14 +194,6 @@ export class AdminHandler implements AdminHandlers {
               .join(", ")
           }); ` +
           'disable it with "drain" first, or use "force"';
-        return { success: false, error };
-      }
-      const held = plan && !plan.config.enabled
-        ? await this.hosted.holds(plan)
-        : [];
-      if (held.length > 0) {
-        const error = `Cannot delete pipeline "${id}": ${held.join("; ")}; ` +
-          'enable it until they are delivered, or use "force"';
         return { success: false, error };
       }
     }
