@@ -20,8 +20,6 @@ export const pullWatermarkTimeoutMs = 5_000;
 export const timedOutShare = 0.5;
 /** The share of a stage's timeout that a connector's write may take. Then its server counts as unavailable. */
 export const writeTimeoutShare = 0.8;
-/** Time for records of an ended pull to settle. Later they are not acknowledged. */
-export const pullLeaveMs = 10_000;
 /** Bytes of records in a pulled batch, which every router accepts. A larger record goes alone. */
 export const pullBatchBytes = 1024 * 1024;
 

@@ -43,12 +43,13 @@ export function pipelinesPort(
     removePipeline: (pipelineId) => {
       outlets.remove(pipelineId);
       places?.remove(pipelineId);
-      hosted.remove(pipelineId);
+      hosted.pause(pipelineId);
       addressed.remove(pipelineId);
       return flow.removePipeline(pipelineId);
     },
     holdSources: () => flow.holdSources(),
     giveUpPipeline: (pipelineId) => {
+      hosted.remove(pipelineId);
       flow.giveUpPipeline(pipelineId);
       flow.forgetCounters(pipelineId);
     },
@@ -65,7 +66,7 @@ export function pipelinesPort(
       const sourceId = rewoundSource(serviceId);
       if (sourceId !== undefined) pulls.rewind(sourceId);
     },
-    sourceReset: (sourceId) => pulls.restart(sourceId),
+    sourceReset: (sourceId) => pulls.reset(sourceId),
     pullsChanged: () => {
       // This call follows each change of a pipeline.
       keys.prune();

@@ -139,7 +139,7 @@ export class RunningRouter {
 
   async #drain(): Promise<void> {
     const { flow, pulls } = this.#records!;
-    const left = pulls.leave(this.#options.drainTimeoutMs);
+    const left = pulls.leave();
     const drained = await inTime(
       this.#options.drainTimeoutMs,
       Promise.all([flow.drain(), left]),

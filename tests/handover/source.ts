@@ -92,7 +92,7 @@ export function topicSource(
     usefulBytes: Infinity,
     messageBytesMax: Infinity,
     mayLog: () => false,
-    keepUntil: () => {},
+    keepFor: () => {},
     async read(request, admit, signal) {
       if (this.isRereading) overlaps++;
       const parts = { source: {}, store, report() {}, scheduler: process };

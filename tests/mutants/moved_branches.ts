@@ -105,16 +105,6 @@ export const movedBranchMutants: readonly Mutant[] = [
     }],
   },
   {
-    name: "waiting records: an edited source reads them again",
-    job: "integration/pipelines/edited_pipelines",
-    filter: "however long",
-    edits: [{
-      file: "lib/core/pull/pull_supervisor.ts",
-      from: "this.#isEdited(pull.target)",
-      to: "false",
-    }],
-  },
-  {
     ...inFlow(
       "records start again in their own pipeline alone",
       `${flow}/record_restart.ts`,

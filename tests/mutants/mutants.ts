@@ -47,6 +47,7 @@ import { groupMutants } from "./groups.ts";
 import { answerMutants } from "./answers.ts";
 import { blameMutants } from "./blame.ts";
 import { secretMutants } from "./secrets.ts";
+import { pullMutants } from "./pulls.ts";
 import { rewindMutants } from "./rewinds.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { movedBranchMutants } from "./moved_branches.ts";
@@ -80,6 +81,7 @@ export const mutants: readonly Mutant[] = [
   ...jsonBlockMutants,
   ...keptMutants,
   ...rewindMutants,
+  ...pullMutants,
   ...spareMutants,
   ...earlierTargetMutants,
   ...editMutants,

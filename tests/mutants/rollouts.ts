@@ -72,7 +72,7 @@ export const rolloutMutants: readonly Mutant[] = [{
   name: "rollouts: an edit closes the port",
   edits: [{
     file: "lib/router/hosting/stages/hosted_stages.ts",
-    from: "for (const source of sources) this.#keepPort(pipelineId, source);",
+    from: "for (const source of sources) this.#keepSource(pipelineId, source);",
     to: "",
   }],
   job: "integration/hosting/source_ports",

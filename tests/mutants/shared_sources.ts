@@ -53,7 +53,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   edits: [{
     file: "lib/core/pull/pull_attempt.ts",
     from:
-      "while (!this.#session.mayRead) await this.#nextChange(signal);\n      if",
+      "while (this.#lacksRoom) await this.#nextChange(signal);\n      if",
     to: "if",
   }],
 }, {

@@ -85,7 +85,7 @@ class DiskReader implements Reader {
     const { id } = begun.cursor;
     let { offset } = begun.cursor;
     this.#logs.set(partition, { id, log });
-    file.settle(log, id, offset);
+    if (!start.isAhead) file.settle(log, id, offset);
     if (loss) {
       const first = this.#find(log, id, offset)?.first ?? offset;
       yield lossGap(loss, first - offset);

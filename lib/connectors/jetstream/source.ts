@@ -118,7 +118,7 @@ class BufferReader implements Reader {
     const text = cursorText(first, place);
     if (text !== start.cursor) yield { kind: "progress", cursor: text };
     // A router can be killed after it has stored the cursor, and before it has deleted the messages.
-    this.#untrimmed.set(partition, first);
+    if (!start.isAhead) this.#untrimmed.set(partition, first);
     this.#retention?.follow(partition, signal);
     let last: Cursor | undefined = first;
     const unpacker = new Unpacker(this.#options);

@@ -101,7 +101,7 @@ function open(options: SourceOptions, stage: StageContext): Reader {
       const events = new Read(parts, start).events();
       // The offsets of the group must not go back.
       if (start.isReread) return events;
-      group?.watch(start);
+      group?.watch(start.isAhead ? { ...start, cursor: undefined } : start);
       return group && start.until ? thenCommitted(events, group) : events;
     },
     stored: (partition, cursor) => group?.stored(partition, cursor),

@@ -104,6 +104,10 @@ export class LocalAttempt implements Attempt, SourceListener {
     return this.#session.inFlight + this.#held > 0;
   }
 
+  get isPaused(): boolean {
+    return this.hasRecords && !this.#session.hasPipeline;
+  }
+
   async run(): Promise<void> {
     const { draining, closing } = this.#signals;
     const { signal } = this.#reading;
@@ -124,7 +128,7 @@ export class LocalAttempt implements Attempt, SourceListener {
       }
       if (this.#failure) throw this.#failure;
     } catch (error) {
-      // `endRead` can come before the read has begun.
+      // `rewind` can come before the read has begun.
       if (this.#read || !signal.aborted) throw error;
     } finally {
       draining.removeEventListener("abort", stop);
@@ -133,8 +137,9 @@ export class LocalAttempt implements Attempt, SourceListener {
     }
   }
 
-  endRead(): void {
-    this.#stop();
+  rewind(): void {
+    if (this.hasRecords && this.#read?.rewind) this.#read.rewind();
+    else this.#stop();
   }
 
   close(): void {
@@ -149,6 +154,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     const send = (): void => {
       this.#held--;
       this.#read!.settle({ first, borders });
+      if (!this.hasRecords && !this.#session.hasPipeline) this.#stop();
       this.#wakeEnd();
     };
     this.#held++;
@@ -204,7 +210,8 @@ export class LocalAttempt implements Attempt, SourceListener {
   }
 
   get #lacksRoom(): boolean {
-    return !this.#reading.signal.aborted && !this.#session.mayRead;
+    if (this.#reading.signal.aborted) return false;
+    return this.isPaused || !this.#session.mayRead;
   }
 
   #woken(): Promise<void> {

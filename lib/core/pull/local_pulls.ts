@@ -54,7 +54,7 @@ export async function reread(
     { draining: signal, closing: signal },
   );
   const running = attempt.run().finally(() => attempt.close());
-  source.keepUntil(running.catch(() => {}));
+  source.keepFor({ ended: running.catch(() => {}), hasRecords: false });
   await running;
   if (!attempt.hasReachedEnd || fence.isClosed) throw interrupted();
 }

@@ -33,7 +33,12 @@ export interface LocalSource {
   /** False if a failed pull must not be logged now, because thousands of partitions can fail together. */
   mayLog(): boolean;
   /** Keeps the source open until a pull has ended. */
-  keepUntil(ended: Promise<void>): void;
+  keepFor(pull: OpenPull): void;
+}
+
+export interface OpenPull {
+  readonly ended: Promise<void>;
+  readonly hasRecords: boolean;
 }
 
 export interface ReadRequest {
@@ -83,6 +88,8 @@ export interface LocalRead {
   /** Resolves after the last batch. Rejects with OutOfRange if a buffer has a record that is too large. */
   readonly ended: Promise<void>;
   settle(ranges: SettledRanges): void;
+  /** Carries out the stored requests to rewind, behind the records in flight. */
+  rewind?(): void;
   /** Ends the acks, and waits until the cursor is stored or `signal` aborts. Never rejects. */
   close(signal: AbortSignal): Promise<void>;
 }

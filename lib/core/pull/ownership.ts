@@ -49,7 +49,10 @@ export interface OwnershipParts extends InDoubtWritesParts, RepairsParts {
   readonly stopped: AbortSignal;
 }
 
-type Pull = Pick<SourcePull, "ended" | "isEnding" | "drain" | "close">;
+type Pull = Pick<
+  SourcePull,
+  "ended" | "isEnding" | "isPaused" | "drain" | "close"
+>;
 
 export class Ownership {
   readonly assignment: Assignment;
@@ -175,7 +178,7 @@ export class Ownership {
       isOwner: isAlone(replicated) || owns(this.assignment),
       hasEarlier: this.#earlier !== undefined,
       hasPulls: this.#pulls.size > 0 || this.#isRereading,
-      isPulled: this.#pulls.values().some(({ isEnding }) => !isEnding),
+      isPulled: this.#pulls.values().some((it) => !it.isEnding && !it.isPaused),
       hasRecords: fence.records > 0,
       hasOpenCalls: fence.hasOpenCalls,
       isFenceClosed: fence.isClosed,

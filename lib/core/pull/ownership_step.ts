@@ -38,7 +38,7 @@ export interface OwnershipFacts {
   /** True until the earlier ownership of the assignment on this router has ended. */
   readonly hasEarlier: boolean;
   readonly hasPulls: boolean;
-  /** False if all pulls are ending. Their pipeline can be gone, so a repair would find no stage. */
+  /** False if all pulls are ending or paused. Their pipeline can be gone, so a repair would find no stage. */
   readonly isPulled: boolean;
   readonly hasRecords: boolean;
   readonly hasOpenCalls: boolean;

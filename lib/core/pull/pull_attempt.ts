@@ -49,7 +49,7 @@ export type PullSession =
     SourceSession,
     "accept" | "awaitsAcks" | "close" | "inFlight" | "mayRead"
   >
-  & Partial<Pick<SourceSession, "expect" | "giveUp">>;
+  & Partial<Pick<SourceSession, "expect" | "giveUp" | "hasPipeline">>;
 
 /** Gets the results of a session in another process. */
 export type PullListener = Pick<
@@ -74,6 +74,8 @@ export class PullAttempt implements Attempt, SourceListener {
   readonly #acks: PullAcks;
   /** Aborts with the error that ends this attempt. */
   readonly #failing = new AbortController();
+  /** Aborts when the last record of a paused pipeline is settled. */
+  readonly #emptied = new AbortController();
   /** The error of a record that is too large. The attempt reads nothing after that record. */
   #tooLarge: ConveyorError | undefined;
   /** True if the source no longer accepts acks. */
@@ -111,15 +113,24 @@ export class PullAttempt implements Attempt, SourceListener {
     return systemClock.monotonicMs() - this.#openedMs > pullLastedMs;
   }
 
+  get hasRecords(): boolean {
+    return this.#session.inFlight > 0;
+  }
+
+  get isPaused(): boolean {
+    return this.hasRecords && this.#session.hasPipeline === false;
+  }
+
   async run(): Promise<void> {
     const { draining, closing } = this.#signals;
     const { signal: failing } = this.#failing;
     const startMs = systemClock.monotonicMs();
+    const ends = [draining, failing, this.#emptied.signal];
     try {
-      await this.#read(AbortSignal.any([draining, closing, failing]));
+      await this.#read(AbortSignal.any([...ends, closing]));
     } catch (error) {
       // If this node ended the stream, the records that were read are still finished.
-      if (!draining.aborted && !failing.aborted) {
+      if (!ends.some(({ aborted }) => aborted)) {
         this.wasReset = await this.#isOnlyReset(error, startMs);
         if (!this.wasReset) throw error;
       }
@@ -154,6 +165,9 @@ export class PullAttempt implements Attempt, SourceListener {
       else if (outcome === Outcome.Rejected) this.#rejected(intake, fresh[n]!);
     }
     this.#acks.add(intake);
+    if (!this.hasRecords && this.#session.hasPipeline === false) {
+      this.#emptied.abort();
+    }
     this.#wake();
   }
 
@@ -221,7 +235,7 @@ export class PullAttempt implements Attempt, SourceListener {
       // The room can have shrunk since the last batch, and a rejection would end the stream.
       this.#session.expect?.(this.#batchRecords, batch.length);
       // No turn may pass between this check and `accept`.
-      while (!this.#session.mayRead) await this.#nextChange(signal);
+      while (this.#lacksRoom) await this.#nextChange(signal);
       if (signal.aborted) return;
       this.#session.accept(batch);
       // A pulled batch never waits in the session, so its rejections are known here.
@@ -271,8 +285,12 @@ export class PullAttempt implements Attempt, SourceListener {
     return Math.min(pullBatchRecords, this.#target.inFlightMax);
   }
 
+  get #lacksRoom(): boolean {
+    return this.isPaused || !this.#session.mayRead;
+  }
+
   async #waitForRoom(signal: AbortSignal): Promise<void> {
-    while (!this.#session.mayRead) await this.#nextChange(signal);
+    while (this.#lacksRoom) await this.#nextChange(signal);
   }
 
   async #sendAcks(request: Uint8Array): Promise<Uint8Array> {

@@ -20,10 +20,10 @@ import type { Metric } from "../monitoring/sample.ts";
 import type { Failure } from "../flow/failure.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
 import type { PartitionCommit } from "../flow/ports.ts";
-import { pullBeginMs, pullLeaveMs } from "../limits.ts";
+import { pullBeginMs } from "../limits.ts";
 import { localPull, reread } from "./local_pulls.ts";
 import type { LocalSource } from "./local_source.ts";
-import { closeLatePull } from "./pull_deadline.ts";
+import { RunningPulls, type WantedPulls } from "./running_pulls.ts";
 import { leaseMetrics, pullMetrics } from "./pull_metrics.ts";
 import { pullTroubles } from "./pull_troubles.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
@@ -70,8 +70,6 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly mayPull?: (sourceId: string) => boolean;
 }
 
-/** The functions that start pulls, by the keys of these pulls. */
-type Wanted = ReadonlyMap<string, () => SourcePull>;
 type Keeps = (sourceId: string, partition: number) => boolean;
 
 /** Stands for all registered and addressed sources, whose pulls are checked together. */
@@ -80,15 +78,10 @@ const services = Symbol("services");
 export class PullSupervisor {
   readonly #parts: PullSupervisorParts;
   readonly #ports: PullPorts;
-  /** By assignment, registration and address. If one of these changes, a new pull starts. */
-  readonly #pulls: Map<string, SourcePull> = new Map();
-  /** The keys of these pulls, by the id of their local source. */
-  readonly #keys: Map<string | typeof services, readonly string[]> = new Map();
+  /** In groups, by the id of their local source. */
+  readonly #pulls: RunningPulls<string | typeof services>;
   readonly #locals: LocalChanges = new LocalChanges();
   readonly #ownerChanges: OwnerChanges;
-  /** Pulls that no longer read and finish their records. */
-  readonly #ending: Set<Promise<void>> = new Set();
-  readonly #stopping: Set<SourcePull> = new Set();
   /** Ids of sources that this node has pulled, and of the services that some node must pull. */
   readonly #pulledHere: Set<string> = new Set();
   #pulledServices: ReadonlySet<string> = new Set();
@@ -103,6 +96,7 @@ export class PullSupervisor {
 
   constructor(parts: PullSupervisorParts) {
     this.#parts = parts;
+    this.#pulls = new RunningPulls(parts.scheduler, () => this.changed());
     this.#ports = { ...parts, progress: replicatedProgress(parts.replicated) };
     this.#windowRecords = resolveFlowOptions(parts.flow).creditWindowRecords;
     this.#ownerChanges = new OwnerChanges(parts.replicated);
@@ -141,7 +135,7 @@ export class PullSupervisor {
   /** The replicas of a sink decide whether a late write can do harm. */
   servicesChanged(): void {
     this.#ownerships.wakeAll();
-    if (this.#pulls.size + this.#stopping.size > 0) this.changed();
+    if (!this.#pulls.isEmpty) this.changed();
   }
 
   /** Another router can add a doubt to the record of an assignment. */
@@ -186,39 +180,41 @@ export class PullSupervisor {
 
   /** Takes no further record of the present pulls, and pulls the source from its stored position. */
   restart(sourceId: string): void {
-    for (const [key, pull] of this.#pulls) {
-      if (pull.target.sourceId === sourceId) this.#end(key, pull);
-    }
+    this.#pulls.endOf(sourceId);
     this.changed(sourceId);
   }
 
-  /** As `restart`, but no record in flight is given up, because all sinks would get it again. */
+  /** As `restart`, after an operator has replaced the stored position. */
+  reset(sourceId: string): void {
+    this.restart(sourceId);
+    this.#pulls.closeSoon(sourceId);
+  }
+
+  /** Carries out the stored requests to rewind the source. */
   rewind(sourceId: string): void {
-    for (const pull of this.#pulls.values()) {
-      if (pull.target.sourceId === sourceId) pull.readAgain();
+    for (const pull of this.#pulls.present) {
+      if (pull.target.sourceId === sourceId) pull.rewind();
     }
   }
 
-  /** Stops reading. Resolves when all records read are settled and acknowledged, or given up. A stop can allow them more time. */
-  async leave(timeoutMs = pullLeaveMs): Promise<void> {
+  /** Stops reading. Resolves when all records read are settled and acknowledged, or after `close`. */
+  leave(): Promise<void> {
     this.#leaving = true;
     this.#cancelLook?.();
-    for (const [key, pull] of this.#pulls) this.#end(key, pull, timeoutMs);
-    await Promise.all(this.#ending);
+    return this.#pulls.endAll();
   }
 
   /** Stops at once, and lets other nodes take over. Idempotent. */
   async close(): Promise<void> {
     const left = this.leave();
-    for (const pull of this.#stopping) void pull.close();
+    for (const pull of this.#pulls.ending) void pull.close();
     await Promise.all([left, this.#ownerships.close()]);
     await this.#lease?.close();
   }
 
   isReading(source: LocalSource): boolean {
-    const keys = this.#keys.get(source.sourceId) ?? [];
-    return keys.map((key) => this.#pulls.get(key)).some((pull) =>
-      pull?.target.local?.source === source && pull.isReading
+    return this.#pulls.of(source.sourceId).some((pull) =>
+      pull.target.local?.source === source && pull.isReading
     );
   }
 
@@ -228,15 +224,21 @@ export class PullSupervisor {
     const pipeline = state.pipelines.get(pipelineId);
     const ids = pipeline ? sourceIdsOf(state, pipeline) : [];
     // The stored pipeline does not list the readers of its buffer.
-    return [...this.#pulls.values(), ...this.#stopping].some(({ target }) =>
+    return [...this.#pulls.present, ...this.#pulls.ending].some(({ target }) =>
       ids.includes(target.sourceId) ||
       target.local && target.sourceId.replace(/\/[^/]*$/, "") === pipelineId
     );
   }
 
+  /** The ids of the sources that are read again only when their records in flight are settled. */
+  heldSourceIds(): ReadonlySet<string> {
+    const held = this.#pulls.present.filter(({ isHeld }) => isHeld);
+    return new Set(held.map(({ target }) => target.sourceId));
+  }
+
   /** Why sources cannot be pulled now, by source id. */
   troubles(): ReadonlyMap<string, Failure> {
-    return pullTroubles(this.#pulls.values(), this.#parts.localSources());
+    return pullTroubles(this.#pulls.present, this.#parts.localSources());
   }
 
   get leaseCounts(): { losses: number; takeovers: number } {
@@ -248,7 +250,7 @@ export class PullSupervisor {
 
   *metrics(): Iterable<Metric> {
     const { losses, takeovers } = this.leaseCounts;
-    yield* pullMetrics([...this.#pulls.values()]);
+    yield* pullMetrics(this.#pulls.present);
     yield* leaseMetrics(losses, takeovers);
   }
 
@@ -261,7 +263,7 @@ export class PullSupervisor {
     const keeps: Keeps = (sourceId, partition) =>
       kept.some((it) => it.sourceId === sourceId && it.partition === partition);
     if (this.#ownerChanges.hasChanged(lease)) this.#locals.markAll();
-    const wanted = new Map<string | typeof services, Wanted>();
+    const wanted = new Map<string | typeof services, WantedPulls>();
     wanted.set(services, this.#servicePulls(lease, keeps));
     for (
       const [id, source] of this.#locals.take([...localSources()], mayPull)
@@ -275,31 +277,16 @@ export class PullSupervisor {
       if (this.#isPulledAnywhere(id) || state.services.get(id)) continue;
       this.#pulledHere.delete(id);
     }
-    // A new pull waits for the ending ones of its assignment, so all ends come first.
-    for (const [id, pulls] of wanted) this.#keepOnly(id, pulls);
-    for (const [key, begin] of wanted.values().flatMap((pulls) => pulls)) {
-      if (!this.#pulls.has(key)) this.#pulls.set(key, begin());
-    }
+    this.#pulls.update(wanted);
     // After an edit, an assignment can need a claim before its next record.
     this.#ownerships.look();
-  }
-
-  #keepOnly(id: string | typeof services, wanted: Wanted): void {
-    for (const key of this.#keys.get(id) ?? []) {
-      const pull = this.#pulls.get(key);
-      if (pull === undefined) continue;
-      pull.target.ownership?.wake?.();
-      if (!wanted.has(key) || pull.isEnding) this.#end(key, pull);
-    }
-    if (wanted.size > 0) this.#keys.set(id, [...wanted.keys()]);
-    else this.#keys.delete(id);
   }
 
   #localPulls(
     source: LocalSource,
     lease: Lease | undefined,
     keeps: Keeps,
-  ): Wanted {
+  ): WantedPulls {
     return new Map(
       this.partitionsOf(source, keeps).map((partition) => [
         `${source.key}/${partition}`,
@@ -309,7 +296,7 @@ export class PullSupervisor {
   }
 
   /** Also notes how the offsets of these sources are committed. */
-  #servicePulls(lease: Lease | undefined, keeps: Keeps): Wanted {
+  #servicePulls(lease: Lease | undefined, keeps: Keeps): WantedPulls {
     const { replicated: { state }, nodeId } = this.#parts;
     const sources = state.pulledSources();
     const addressed = this.#parts.addressedSources?.() ?? [];
@@ -384,7 +371,7 @@ export class PullSupervisor {
       1,
       source.partitions === "local" ? undefined : lease,
     );
-    source.keepUntil(pull.ended);
+    source.keepFor(pull);
     return pull;
   }
 
@@ -410,7 +397,7 @@ export class PullSupervisor {
     const { sourceId, partition } = target;
     this.#pulledHere.add(sourceId);
     // The cursor must first pass the records in flight. Under new numbers they would arrive twice.
-    const earlier = [...target.renumbers ? this.#stopping : []].filter((
+    const earlier = (target.renumbers ? this.#pulls.ending : []).filter((
       { target: other },
     ) => other.sourceId === sourceId && other.partition === partition);
     const ownership = lease &&
@@ -427,31 +414,6 @@ export class PullSupervisor {
     );
     ownership?.add(pull);
     return pull;
-  }
-
-  #end(key: string, pull: SourcePull, timeoutMs = pullLeaveMs): void {
-    this.#pulls.delete(key);
-    this.#stopping.add(pull);
-    const isEdited = () => this.#isEdited(pull.target);
-    const { scheduler } = this.#parts;
-    const cancel = closeLatePull(pull, timeoutMs, scheduler, isEdited);
-    const ending = pull.drain().then(() => {
-      cancel();
-      this.#ending.delete(ending);
-      this.#stopping.delete(pull);
-    });
-    this.#ending.add(ending);
-  }
-
-  /** True if a new version of the source reads this partition next, on this node. */
-  #isEdited({ sourceId, partition, local }: PullTarget): boolean {
-    if (!local || local.source.partitions === "local" || this.#leaving) {
-      return false;
-    }
-    const present = [...this.#parts.localSources()]
-      .find((it) => it.sourceId === sourceId);
-    return present !== undefined && present !== local.source &&
-      this.partitionsOf(local.source).includes(partition!);
   }
 
   /** If no node pulls the source any longer, its records count as pushed. */

@@ -73,16 +73,20 @@ export interface Attempt {
   readonly settled: number;
   /** True if the source has sent a batch. */
   readonly hasReceived: boolean;
-  /** True while a source inside the router waits for acks. */
-  readonly hasRecords?: boolean;
+  /** True while the source waits for acks. */
+  readonly hasRecords: boolean;
+  /** True while records are in flight, and no pipeline takes further ones. The stream stays open, and is not read. */
+  readonly isPaused: boolean;
   /** True if the stream has been open for a while. A service without records sends no other sign of life. */
   readonly hasLasted?: boolean;
   /** True if a proxy ended a stream that worked. */
   readonly wasReset?: boolean;
   /** Resolves when the stream has ended and all its records are acked. Rejects with the error that broke it. */
   run(): Promise<void>;
-  /** Takes no further batch. `run` resolves when the records in flight are acked. */
-  endRead?(): void;
+  /** Carries out the stored requests to rewind. */
+  rewind?(): void;
+  /** Looks again whether the stream can be read. */
+  readable(): void;
   /** Ends the stream. Its records are still processed, but not acked. Idempotent. */
   close(): void;
 }
@@ -121,6 +125,8 @@ export function namedChannels(
 /** The pull of one assignment. */
 export class SourcePull {
   readonly target: PullTarget;
+  /** False while no pipeline needs the pull. It then ends with its present attempt. */
+  #isWanted = true;
   readonly #ports: PullPorts;
   readonly #policy = resolveRetryPolicy({
     initialBackoffMs: pullBackoffMs,
@@ -135,6 +141,7 @@ export class SourcePull {
   /** The error of the last attempt. Undefined if it succeeded. */
   #trouble: ConveyorError | undefined;
   #failures = 0;
+  #earlier: readonly SourcePull[];
 
   /** Starts the pull when the `earlier` ones have ended. */
   constructor(
@@ -144,7 +151,8 @@ export class SourcePull {
   ) {
     this.target = target;
     this.#ports = { ...ports, channels: channelsTo(target, ports) };
-    this.#running = this.#begin(earlier.map(({ ended }) => ended));
+    this.#earlier = earlier;
+    this.#running = this.#begin();
   }
 
   /** Resolves when the pull has ended. */
@@ -166,15 +174,31 @@ export class SourcePull {
     return this.#current?.hasRecords ?? false;
   }
 
+  /** As in `Attempt`. */
+  get isPaused(): boolean {
+    return this.#current?.isPaused ?? false;
+  }
+
+  /** True while the pull cannot start, because an earlier one has records in flight. */
+  get isHeld(): boolean {
+    return this.#earlier.some(({ hasRecords }) => hasRecords);
+  }
+
   /** The reason why no records arrive. Undefined while the pull works. */
   get trouble(): ConveyorError | undefined {
     const works = this.isReading || this.#current?.hasLasted;
     return works ? undefined : this.#trouble;
   }
 
-  /** Reads from the stored cursor when the records in flight are settled, however long that takes. */
-  readAgain(): void {
-    this.#current?.endRead?.();
+  /** As in `Attempt`. */
+  rewind(): void {
+    this.#current?.rewind?.();
+  }
+
+  /** A paused pull that is wanted again reads on where it has stopped. */
+  setWanted(isWanted: boolean): void {
+    this.#isWanted = isWanted;
+    if (isWanted) this.#current?.readable();
   }
 
   /** Stops reading. Resolves when all records that were read are settled and acked. Idempotent. */
@@ -190,8 +214,9 @@ export class SourcePull {
     return this.#running;
   }
 
-  async #begin(earlier: readonly Promise<void>[]): Promise<void> {
-    for (const ended of earlier) await ended;
+  async #begin(): Promise<void> {
+    for (const { ended } of this.#earlier) await ended;
+    this.#earlier = [];
     const { signal } = this.#draining;
     const { ownership } = this.target;
     if (ownership) await abortable(ownership.ready, signal).catch(() => {});
@@ -207,6 +232,7 @@ export class SourcePull {
   async #run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const worked = await this.#attempt();
+      if (!this.#isWanted) return this.#draining.abort();
       // Records that share their cursor with the large record settle again in each attempt.
       const waits = this.target.waitsAtLargeRecord &&
         this.#trouble?.code === Code.OutOfRange;

@@ -72,7 +72,7 @@ export class IterableSource implements LocalSource {
     return true;
   }
 
-  keepUntil(): void {}
+  keepFor(): void {}
 
   async #send(
     items: Items,

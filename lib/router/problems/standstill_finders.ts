@@ -10,14 +10,19 @@ import type { PullSupervisor } from "../../core/pull/pull_supervisor.ts";
 import type { StartedNode } from "../start/start_node.ts";
 import { missingSourceFinder } from "./missing_sources.ts";
 import { stalledRunFinder } from "./stalled_runs.ts";
+import { waitingSources } from "./waiting_sources.ts";
+import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 
 export interface StandstillParts {
   readonly node: StartedNode;
   readonly host: Pick<ConnectorHost, "memoryOf">;
   readonly hosted: Pick<HostedStages, "sources">;
-  readonly pulls: Pick<PullSupervisor, "partitionsOf">;
+  readonly pulls: Pick<PullSupervisor, "partitionsOf" | "heldSourceIds">;
   readonly lags: Pick<SourceLags, "hasEnded">;
-  readonly flow: Pick<Flow, "inFlightOf" | "pushedMs">;
+  readonly flow: Pick<
+    Flow,
+    "inFlightOf" | "pushedMs" | "entriesOfSource" | "report"
+  >;
 }
 
 export function standstillFinders(
@@ -42,5 +47,11 @@ export function standstillFinders(
         !lags.hasEnded(source.sourceId) &&
         flow.inFlightOf(source.sourceId) === 0,
     }),
+    () =>
+      waitingSources(
+        pulls.heldSourceIds(),
+        flow,
+        (pipelineId, id) => shownIds(state.pipelines, pipelineId).stage(id),
+      ),
   ];
 }

@@ -2,6 +2,7 @@
 import type { StageActivities } from "../../../proto/messages/sidecar.ts";
 import type { ValueCounts } from "../hosting/stages/value_counts.ts";
 import type { Failure } from "../../core/flow/failure.ts";
+import { holdingStages } from "../problems/waiting_sources.ts";
 import type { Flow } from "../../core/flow/front/flow.ts";
 import type { PipelineReport } from "../../core/flow/front/flow_report.ts";
 import type { PipelineActivity } from "../handlers/admin/admin_handler.ts";
@@ -68,6 +69,10 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
         ) => [id, statusOf(stage, this.#other.values.repeats(pipelineId, id))],
       ),
     );
+  }
+
+  holdingStages(pipelineId: string): readonly string[] {
+    return holdingStages(this.#flow.report(pipelineId));
   }
 
   /** All pipelines that have had records or have a problem. */

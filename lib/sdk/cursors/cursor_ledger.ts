@@ -37,6 +37,17 @@ export class CursorLedger {
     return cursorAfter(Math.min(to, this.#oldest) - from - 1);
   }
 
+  /** The cursor after the last record, which may be in flight. */
+  get end(): string | undefined {
+    const { from, to, cursorAfter } = this.#runs.at(-1) ?? this.#reached;
+    return cursorAfter(to - from - 1);
+  }
+
+  /** The number of the oldest unsettled record, or else of the next one. */
+  get oldest(): bigint {
+    return this.#first + BigInt(this.#oldest);
+  }
+
   /** The number of the next record. */
   get next(): bigint {
     return this.#first + BigInt(this.#next);

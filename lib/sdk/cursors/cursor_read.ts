@@ -71,6 +71,8 @@ export class CursorRead {
   /** Set while the cluster stores no cursor. Resolves when it does again. */
   #slowSave: PromiseWithResolvers<void> | undefined;
   #skipsPause = false;
+  /** The rewinds that this read has begun, each with the number of its first record. The cursor has not reached them. */
+  #rewinds: { readonly first: bigint; readonly rewind: Rewind }[] = [];
   #wake: () => void = () => {};
 
   private constructor(
@@ -119,8 +121,23 @@ export class CursorRead {
     return this.#saved.cursor;
   }
 
+  /** The rewind that counts for the next records. */
   get rewind(): Rewind | undefined {
-    return this.#saved.rewind;
+    return this.#rewinds.at(-1)?.rewind ?? this.#saved.rewind;
+  }
+
+  /**
+   * Carries out new requests to rewind behind the last record, so the next item must follow `ledger.end`. Until the
+   * earlier records are settled, the stored cursor lacks these requests, and a read after a crash carries them out.
+   */
+  async takeRewinds(): Promise<void> {
+    const { store, sourceId, partition } = this.#parts, { ledger } = this;
+    const atEnd = { ...this.#saved, cursor: ledger.end, rewind: this.rewind };
+    const { cursor, rewind } =
+      await store.rewound?.(sourceId, partition, atEnd) ?? atEnd;
+    if (!rewind || rewind.id === atEnd.rewind?.id) return;
+    this.#rewinds.push({ first: ledger.next, rewind });
+    this.skip(cursor!);
   }
 
   /** True if the read takes no more records. */
@@ -246,7 +263,14 @@ export class CursorRead {
 
   get #isUnsaved(): boolean {
     return this.#isReserved && this.#parts.from === undefined &&
-      this.ledger.cursor !== this.#saved.cursor;
+      (this.ledger.cursor !== this.#saved.cursor ||
+        this.#reachedRewind !== this.#saved.rewind);
+  }
+
+  /** The rewind that belongs to the ledger's cursor. */
+  get #reachedRewind(): Rewind | undefined {
+    return this.#rewinds.findLast(({ first }) => first <= this.ledger.oldest)
+      ?.rewind ?? this.#saved.rewind;
   }
 
   async #keepSaving(): Promise<void> {
@@ -289,18 +313,22 @@ export class CursorRead {
   async #save(): Promise<void> {
     const { source, store, sourceId, partition } = this.#parts;
     const cursor = this.ledger.cursor!;
-    const saved = { ...this.#saved, cursor };
+    const rewind = this.#reachedRewind;
+    const saved = { ...this.#saved, cursor, ...rewind && { rewind } };
     if (!await advanceCursor(store, sourceId, partition, saved)) {
       this.#isReserved = false;
       return this.#ending.abort();
     }
     this.#saved = saved;
+    this.#rewinds = this.#rewinds.filter((it) =>
+      it.rewind.id > (rewind?.id ?? 0)
+    );
     await source.stored?.(partition, cursor);
   }
 }
 
 /** Stops waiting when `signal` aborts, even if the source ignores it and waits for its next record. */
-async function* untilAborted<T>(
+export async function* untilAborted<T>(
   items: AsyncIterable<T>,
   signal: AbortSignal,
 ): AsyncGenerator<T> {

@@ -35,6 +35,12 @@ export interface CursorStore {
   /** The present epoch of the partition. */
   epoch(sourceId: string, partition: number): Promise<number>;
   save(sourceId: string, partition: number, saved: SavedCursor): Promise<void>;
+  /** The cursor after the stored requests to rewind that it lacks. */
+  rewound?(
+    sourceId: string,
+    partition: number,
+    saved: SavedCursor,
+  ): Promise<SavedCursor>;
   /** Does the work of `advanceCursor` with fewer messages. */
   advance?(partition: number, saved: SavedCursor): Promise<boolean>;
 }

@@ -2,7 +2,6 @@
 import { assertEquals } from "@std/assert";
 import { Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { onWarning } from "../../../lib/base/log.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import {
@@ -151,9 +150,7 @@ edges: [in -> mail, in -> book]`);
   await apply(20);
   await until(() => mailed.length === 20);
   await apply(21);
-  let waits = false;
-  const stop = onWarning((text) => waits ||= text.includes("Edited source"));
-  await until(() => waits || mailed.length > 20).finally(stop);
+  await until(() => mailed.length > 20);
   await using _book = await serveSink(
     ({ json }) => booked.push(json.n),
     { ...local, address },

@@ -426,11 +426,16 @@ export interface ReadRecords<Rows = BatchBuilder> {
 export interface ReadStart {
   readonly partition: number;
   /**
-   * A cursor that the cluster has stored.
+   * A cursor that the cluster has stored, unless the read `isAhead`.
    * Undefined at the first start. The cursor can belong to a topic that no longer exists, to other
    * options, or to another connector. The reader must notice that, and start at the beginning.
    */
   readonly cursor: string | undefined;
+  /**
+   * True if records before `cursor` may be in flight, so the server must not learn of that cursor. Only a buffer gets
+   * this, and a source without `forgetsSettled` and `feedsMirror`.
+   */
+  readonly isAhead?: boolean;
   /** True if an operator has ever reset the partition. A position that the server keeps may be older than that. */
   readonly wasReset?: boolean;
   /**

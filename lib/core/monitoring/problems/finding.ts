@@ -32,6 +32,8 @@ export interface Finding extends Pick<Problem, "stage"> {
   readonly related?: readonly Related[] | undefined;
   /** True if records still flow, so that the finding explains no other. */
   readonly stopsNothing?: boolean;
+  /** True if the finding shows beside its cause, because it tells more than that cause. */
+  readonly isShownWithCause?: boolean;
   readonly line?: OwnLine;
 }
 

@@ -281,9 +281,9 @@ function effectsOf(causes: Iterable<Finding>): (finding: Finding) => boolean {
       pipelinesByKind.set(effect, pipelines.add(pipeline));
     }
   }
-  return ({ kind, pipeline }) => {
+  return ({ kind, pipeline, isShownWithCause }) => {
     const pipelines = pipelinesByKind.get(kind);
-    if (pipelines === undefined) return false;
+    if (pipelines === undefined || isShownWithCause) return false;
     return !pipeline || pipelines.has("") || pipelines.has(pipeline);
   };
 }

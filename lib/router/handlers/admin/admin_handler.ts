@@ -57,7 +57,9 @@ import { configFor } from "./shown_secrets.ts";
 export interface PipelineActivity {
   /** Status of a pipeline's stages, by stage id. */
   stageStatuses(pipelineId: string): Record<string, MessageInit<StageStatus>>;
-  /** The same, summed over all sidecars. */
+  /** The stored ids of the pipeline's stages whose records on this node will not be settled soon. */
+  holdingStages?(pipelineId: string): readonly string[];
+  /** `stageStatuses`, summed over all sidecars. */
   sidecarStatuses(
     pipelineId: string,
     reach?: Reach,
@@ -102,6 +104,7 @@ export class AdminHandler implements AdminHandlers {
       replicated,
       hosted,
       async (id) => await activity.clusterLetters?.(id) ?? new Map(),
+      (id) => activity.holdingStages?.(id) ?? [],
     );
     this.joint = new JointHandler({
       replicated,

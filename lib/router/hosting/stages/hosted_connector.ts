@@ -156,6 +156,15 @@ export class HostedConnector {
     if (!await inTime(connectorStepMs, isEdited)) await this.#drop(driver);
   }
 
+  /** Gives a source that fetches its edited stage. Resolves with false if the driver has not taken it. */
+  async readOn(edited: ConnectorStage): Promise<boolean> {
+    this.#stage = edited;
+    const driver = this.#running;
+    if (!driver) return false;
+    const isEdited = this.#editDriver(driver).catch(() => false);
+    return await inTime(connectorStepMs, isEdited) ?? false;
+  }
+
   /** Idempotent. */
   async close(): Promise<void> {
     const error = new ConveyorError(
@@ -195,6 +204,10 @@ export class HostedConnector {
 
   async #editOpenPort(driver: RemoteDriver): Promise<boolean> {
     if (await driver.call("portState", undefined) !== "open") return false;
+    return await this.#editDriver(driver);
+  }
+
+  async #editDriver(driver: RemoteDriver): Promise<true> {
     const { stage, secrets } = await this.#resolved();
     requireAllowed(stage, secrets, this.#host);
     await driver.edit(stage, secrets);

@@ -21,7 +21,7 @@ import { onBeat } from "../../../base/scheduler.ts";
 import type { Lag } from "../../../connectors/shared/contract/lag.ts";
 import { hostedName } from "../../../core/cluster/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../../core/net/limits.ts";
-import type { LocalSource } from "../../../core/pull/local_source.ts";
+import type { LocalSource, OpenPull } from "../../../core/pull/local_source.ts";
 import {
   hostedPartitionsMax,
   lagTimeoutMs,
@@ -57,6 +57,8 @@ export class HostedSource implements LocalSource {
   usefulBytes: number = Infinity;
   usefulRecords = 0;
   sendsWholeRows = false;
+  /** True while the source stays only for the records in flight of a paused pipeline. */
+  isPaused = false;
   /** Why the source fails, or skips input. */
   #failure: ConveyorError | undefined;
   /** Why a listener keeps old secrets. */
@@ -66,7 +68,7 @@ export class HostedSource implements LocalSource {
   #changes: Promise<unknown> = Promise.resolve();
   readonly #connector: HostedConnector;
   readonly #closing = new AbortController();
-  readonly #pulls: Set<Promise<void>> = new Set();
+  readonly #pulls: Set<OpenPull> = new Set();
   #loggedMs = -Infinity;
   /** The latest looks in a row that could not renew the secrets. */
   #failedRenewals = 0;
@@ -94,9 +96,20 @@ export class HostedSource implements LocalSource {
     return true;
   }
 
-  keepUntil(ended: Promise<void>): void {
-    this.#pulls.add(ended);
-    void ended.then(() => this.#pulls.delete(ended));
+  /** True if a cursor waits for records in flight. */
+  get awaitsAcks(): boolean {
+    return this.partitions !== "local" &&
+      this.#pulls.values().some(({ hasRecords }) => hasRecords);
+  }
+
+  keepFor(pull: OpenPull): void {
+    this.#pulls.add(pull);
+    void pull.ended.then(() => this.#pulls.delete(pull));
+  }
+
+  /** Resolves when the present pulls have ended. */
+  async pullsEnded(): Promise<void> {
+    await Promise.all(this.#pulls.values().map(({ ended }) => ended));
   }
 
   /** Undefined if the connector has no lag. */
@@ -115,6 +128,12 @@ export class HostedSource implements LocalSource {
     this.stage = stage;
     void this.#inTurn(() => this.#connector.edit(stage));
     void this.#followSecrets();
+  }
+
+  /** Takes the edited stage of a source whose reads go on. Resolves with false if they cannot. */
+  readOn(stage: ConnectorStage): Promise<boolean> {
+    this.stage = stage;
+    return this.#inTurn(() => this.#connector.readOn(stage));
   }
 
   /** The state of the port after the edits so far. */
@@ -138,7 +157,7 @@ export class HostedSource implements LocalSource {
   /** Waits for the last acks of the pulls, then stops the connector. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await Promise.all(this.#pulls);
+    await this.pullsEnded();
     await this.#connector.close();
   }
 

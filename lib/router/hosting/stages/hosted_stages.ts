@@ -2,6 +2,7 @@
  * The connectors and functions that run on this router. Sources run while their pipeline is enabled.
  * Sinks and functions start with their first call, except for a sink that works between its writes.
  * An update keeps the connectors that it does not change, and the ports whose addresses it does not change.
+ * A source with records in flight outlasts a pause, and takes an edit without a new read if it can.
  * Each version has its own processes for functions, as records that start again must not meet old variables.
  */
 import {
@@ -35,6 +36,7 @@ import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
 import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
 import type { ConnectorStage } from "./remote_driver.ts";
+import { canReadOn } from "./source_edits.ts";
 import { haveSamePort, untilOpen } from "./source_ports.ts";
 
 /** A sink or function of an old pipeline version stops after this time without a call. */
@@ -87,7 +89,7 @@ export class HostedStages {
   }
 
   sources(): Iterable<HostedSource> {
-    return this.#sources.values();
+    return this.#sources.values().filter(({ isPaused }) => !isPaused).toArray();
   }
 
   /** The ids of the sources whose present reads can omit values that this next version needs. */
@@ -111,7 +113,7 @@ export class HostedStages {
     const keys = stages.flatMap(({ selector }) =>
       selector.hosted ? [keyOf(selector)] : []
     );
-    for (const source of sources) this.#keepPort(pipelineId, source);
+    for (const source of sources) this.#keepSource(pipelineId, source);
     this.#keepOnly(pipelineId, new Set(keys));
     const { local, requests } = this.#host;
     requests?.keepOnly(pipelineId, sources.map(({ id }) => id));
@@ -121,6 +123,7 @@ export class HostedStages {
       if (hosted?.kind !== "connector") continue;
       const source = this.#sources.get(keyOf(selector)) ??
         new HostedSource({ ...hosted, pipelineId, stageId }, this.#host);
+      source.isPaused = false;
       source.sendsWholeRows = sendsWholeRows;
       source.usefulBytes = usefulBytes(pipeline);
       source.usefulRecords = usefulRecords(pipeline);
@@ -179,9 +182,24 @@ export class HostedStages {
     return work instanceof HostedFunction ? work.effect : undefined;
   }
 
-  remove(pipelineId: string): void {
+  /** As `remove`, but a source with records in flight stays until its pulls have ended. */
+  pause(pipelineId: string): void {
+    const present = this.#present.get(pipelineId) ?? [];
+    const kept = [...present].filter((key) =>
+      this.#sources.get(key)?.awaitsAcks
+    );
+    this.remove(pipelineId, new Set(kept));
+    for (const source of kept.map((key) => this.#sources.get(key)!)) {
+      source.isPaused = true;
+      void source.pullsEnded().then(() => {
+        if (source.isPaused) this.#drop(source);
+      });
+    }
+  }
+
+  remove(pipelineId: string, keptKeys: ReadonlySet<string> = new Set()): void {
     this.#pipelines.delete(pipelineId);
-    this.#keepOnly(pipelineId, new Set());
+    this.#keepOnly(pipelineId, keptKeys);
     this.#host.values.remove(pipelineId);
     this.#host.requests?.keepOnly(pipelineId, []);
   }
@@ -279,17 +297,42 @@ export class HostedStages {
     return called;
   }
 
-  /** A source that keeps its port runs on under the key of its edited stage. */
-  #keepPort(pipelineId: string, { id: stageId, selector }: SourceStage): void {
+  /** A source that keeps its port or its reads runs on under the key of its edited stage. */
+  #keepSource(
+    pipelineId: string,
+    { id: stageId, selector }: SourceStage,
+  ): void {
     const { hosted } = selector;
     if (hosted?.kind !== "connector" || this.#sources.has(keyOf(selector))) {
       return;
     }
     const [key, source] = this.#sourceAt(pipelineId, stageId) ?? [];
-    if (!source || !haveSamePort(source.stage, hosted)) return;
+    if (!source) return;
+    const edited = { ...hosted, pipelineId, stageId };
+    if (haveSamePort(source.stage, hosted)) source.edit(edited);
+    else if (source.awaitsAcks && canReadOn(source.stage, edited)) {
+      void source.readOn(edited).then((isOn) => isOn || this.#replace(source));
+    } else return;
     this.#sources.delete(key!);
     this.#sources.set(keyOf(selector), source);
-    source.edit({ ...hosted, pipelineId, stageId });
+  }
+
+  /** The new source reads when the records of the old one are settled. */
+  #replace(source: HostedSource): void {
+    const pipeline = this.#pipelines.get(source.stage.pipelineId);
+    if (!this.#drop(source) || !pipeline) return;
+    this.set(pipeline);
+    this.#host.pullsChanged();
+  }
+
+  /** False if the source has been stopped already. */
+  #drop(source: HostedSource): boolean {
+    const { pipelineId, stageId } = source.stage;
+    const [key, present] = this.#sourceAt(pipelineId, stageId) ?? [];
+    if (present !== source) return false;
+    const others = this.#present.get(pipelineId)!.difference(new Set([key]));
+    this.#keepOnly(pipelineId, others);
+    return true;
   }
 
   #sourceAt(

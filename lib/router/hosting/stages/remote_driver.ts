@@ -241,6 +241,8 @@ export class RemoteDriver implements Tenant {
         written.set(key, { ...table, stageId, rows });
       },
       loadCursor: (partition) => cursors.load(name, partition),
+      rewound: ({ partition, ...saved }) =>
+        cursors.rewound!(name, partition, saved),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
       advanceCursors: (all) => {
@@ -354,6 +356,7 @@ export class RemoteDriver implements Tenant {
     return {
       ended: this.call("read", { ...request, read }, signal),
       settle: (ranges) => this.#acks.add({ ...ranges, read }),
+      rewind: () => this.#link.notify("rewind", read),
       close: async (closing) => {
         this.#reads.delete(read);
         const stored = abortable(this.call("endRead", read), closing);
@@ -376,7 +379,7 @@ export class RemoteDriver implements Tenant {
     return true;
   }
 
-  /** Gives a listener the options of its edited stage. The caller has checked their grants. */
+  /** Gives a source the options of its edited stage. The caller has checked their grants. */
   async edit(stage: ConnectorStage, secrets: Secrets): Promise<void> {
     const keys = writtenKeys(stage);
     this.#writtenKeys = keys;

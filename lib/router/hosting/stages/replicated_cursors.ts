@@ -16,6 +16,7 @@ import {
   presentCursor,
   storedCursor,
 } from "./start_cursors.ts";
+import { rewindRequests, withRewinds } from "./rewind_requests.ts";
 import { openLegs, sinksOf } from "../../../sdk/cursors/rewind.ts";
 import { shownIds } from "../../../pipelines/plan/shown_ids.ts";
 import {
@@ -39,6 +40,10 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   return {
     load: async (sourceId, partition) =>
       storedCursor(await current(), sourceId, partition),
+    rewound: (sourceId, partition, saved) => {
+      const requests = rewindRequests(replicated.state, sourceId);
+      return Promise.resolve(withRewinds(saved, requests, partition));
+    },
     epoch: async (sourceId, partition) =>
       (await current()).position(sourceId, partition)?.epoch ?? 0,
     save: async (sourceId, partition, saved) => {

@@ -345,7 +345,7 @@ export class DriverHost implements DriverCalls {
     await this.load({ ...setup, ...edited });
     this.#hideAlso(setup.secrets);
     const { driver, options, stage } = this.#loaded;
-    await reads.edit(await driver.open(options, stage) as Listener);
+    await reads.edit(await driver.open(options, stage) as Reader | Listener);
   }
 
   portState(): PortState {
@@ -366,6 +366,10 @@ export class DriverHost implements DriverCalls {
 
   settled({ ranges, wereHeld }: Acks): void {
     for (const each of ranges) this.#reads?.settled(each, wereHeld);
+  }
+
+  rewind(read: number): void {
+    this.#reads?.rewind(read);
   }
 
   async endRead(read: number): Promise<void> {

@@ -24,7 +24,7 @@ interface Watch {
 }
 
 export class ReadLag {
-  readonly #reader: Pick<Reader, "lag" | "skipped">;
+  #reader: Pick<Reader, "lag" | "skipped">;
   readonly #store: CursorStore;
   readonly #watches = new Map<number, Watch>();
   readonly #report: (steady: SteadyLag | undefined) => void;
@@ -56,6 +56,12 @@ export class ReadLag {
       this.#events++;
       if (watch.last !== last || watch.ended !== ended) this.changed();
     };
+  }
+
+  /** Measures with the reader of an edited stage. */
+  use(reader: Pick<Reader, "lag" | "skipped">): void {
+    this.#reader = reader;
+    this.changed();
   }
 
   /** Takes back a steady lag. Call it when a read ends, or when the source skips input. */

@@ -17,6 +17,8 @@ export function routerCursors(
   const send = () => router.call("advanceCursors", waiting.splice(0));
   return {
     load: (_sourceId, partition) => router.call("loadCursor", partition),
+    rewound: (_sourceId, partition, saved) =>
+      router.call("rewound", { ...saved, partition }),
     epoch: (_sourceId, partition) => router.call("epoch", partition),
     save: (_sourceId, partition, saved) =>
       router.call("saveCursor", { ...saved, partition }),

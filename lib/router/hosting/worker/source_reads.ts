@@ -45,11 +45,8 @@ import type {
   SourceState,
 } from "./worker_calls.ts";
 import { changedState } from "./source_watch.ts";
-import {
-  type PlacesOf,
-  RewindRead,
-  type Stretch,
-} from "../../../sdk/cursors/rewind.ts";
+import { RestartableRead } from "./restartable_read.ts";
+import type { PlacesOf, Stretch } from "../../../sdk/cursors/rewind.ts";
 
 /** Unsettled bytes of small batches that a source sends without an answer of the router. Then each batch waits for one. */
 const offeredBytesMax = 64 * 1024;
@@ -82,6 +79,8 @@ export class SourceReads {
   #source: Reader | Listener;
   readonly #parts: SourceParts;
   readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
+  /** By their reads, while these fetch. */
+  readonly #fetches: Map<number, RestartableRead> = new Map();
   /** The last read of each partition. It can have a cursor that the cluster could not store. */
   readonly #latest: Map<number, CursorRead> = new Map();
   /** The steps of `atEnd`, by their reads. */
@@ -122,9 +121,8 @@ export class SourceReads {
     signal: AbortSignal,
   ): Promise<SourceState> {
     const source = this.#source;
-    const partitions = "listen" in source
-      ? undefined
-      : source.partitions?.bind(source);
+    const partitions = "partitions" in source &&
+      (() => (this.#source as Reader).partitions!());
     return changedState(
       { name, skipped: this.#skipped, ...partitions && { partitions } },
       known,
@@ -142,10 +140,21 @@ export class SourceReads {
     return this.#hasFailedToListen ? "failed" : "closed";
   }
 
-  /** Replaces an open listener by that of the edited stage. Its read goes on, and its port stays open. */
-  async edit(next: Listener): Promise<void> {
-    const before = this.#source as Listener;
+  /** Replaces the driver by that of the edited stage. The reads go on, and the port of a listener stays open. */
+  async edit(next: Reader | Listener): Promise<void> {
+    const before = this.#source;
     this.#source = next;
+    if ("listen" in next) return await this.#takePort(next, before as Listener);
+    this.lag.use(next);
+    for (const fetch of this.#fetches.values()) fetch.restart();
+    await before.close?.();
+  }
+
+  rewind(read: number): void {
+    this.#fetches.get(read)?.restart();
+  }
+
+  async #takePort(next: Listener, before: Listener): Promise<void> {
     this.#deliveries!.rest = next.collects ? new Rest() : undefined;
     try {
       await next.listen(this.#deliver, this.#parts.backlog, before.handOver());
@@ -165,7 +174,7 @@ export class SourceReads {
   async read(request: Request, signal: AbortSignal): Promise<void> {
     const source = this.#source;
     if ("listen" in source) await this.#listen(source, request, signal);
-    else await this.#fetch(source, request, signal);
+    else await this.#fetch(request, signal);
   }
 
   settled(ranges: OfRead<SettledRanges>, wereHeld = false): void {
@@ -202,11 +211,14 @@ export class SourceReads {
   };
 
   async #fetch(
-    source: Reader,
     request: Request,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, gaps, log, isAlone } = this.#parts;
+    const { store, gaps, log, isAlone, places } = this.#parts;
+    const reader = () => this.#source as Reader;
+    const source: Pick<Reader, "stored"> = {
+      stored: (...saved) => reader().stored?.(...saved),
+    };
     const report = (reason: unknown): void =>
       log.warn("Cannot save the cursor of a source", { reason });
     const { partition, from } = request, earlier = this.#latest.get(partition);
@@ -224,18 +236,17 @@ export class SourceReads {
       settledAtMs: () => read.settledAtMs,
       atEnd,
     };
-    const gated = {
-      read: (at: ReadStart) =>
-        from === undefined
-          ? gatedEvents(source, { ...at, ...more }, gaps)
-          : rereadEvents(source, { ...at, ...more }, read.stored),
-    };
+    const events = (at: ReadStart) =>
+      from === undefined
+        ? gatedEvents(reader(), { ...at, ...more }, gaps)
+        : rereadEvents(reader(), { ...at, ...more }, read.stored);
+    const fetch = new RestartableRead(read, events, places);
+    this.#fetches.set(request.read, fetch);
     const noteForLag = this.lag.watch(request.partition, read);
-    const rewind = this.#rewindOf(read);
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;
     try {
-      for await (const event of read.items(gated, cursorsIn, signal, waitOf)) {
+      for await (const event of read.items(fetch, cursorsIn, signal, waitOf)) {
         if (event.kind === "wait") {
           await admitted;
           await this.#showWait(request, event.awaitedAcks);
@@ -249,7 +260,7 @@ export class SourceReads {
         if (event.kind === "records" && event.batch.count > 0) {
           if (event.type) await this.#parts.types?.announce(event.type);
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
-          const stretches = rewind?.stretches(
+          const stretches = fetch.rewind?.stretches(
             event.batch.count,
             event.cursorAfter,
           );
@@ -264,21 +275,17 @@ export class SourceReads {
         }
         if (event.kind === "progress") {
           read.skip(event.cursor);
-          rewind?.skip(event.cursor);
+          fetch.rewind?.skip(event.cursor);
         }
         if (event.kind === "end") await this.#end(request, read, admitted);
         isFirst = false;
       }
     } finally {
+      this.#fetches.delete(request.read);
       this.lag.changed();
       await admitted;
       await this.#queue.confirm(request.read);
     }
-  }
-
-  #rewindOf({ ledger, rewind }: CursorRead): RewindRead | undefined {
-    const { places } = this.#parts;
-    return rewind && places && new RewindRead(ledger.cursor!, rewind, places);
   }
 
   /** The router learns of the end first, because a sink may wait for a full batch. */

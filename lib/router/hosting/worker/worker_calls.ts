@@ -217,7 +217,7 @@ export interface DriverCalls {
   changedState(known: SourceState, signal: AbortSignal): Promise<SourceState>;
   /** Gives a listener the present values of its secrets. */
   renew(secrets: Secrets): Promise<void>;
-  /** Gives a listener the options of its edited stage, and keeps its port open. */
+  /** Gives a source the options of its edited stage, and keeps its port or its reads open. */
   edit(
     edited: Pick<DriverSetup, "options" | "secrets" | "writtenKeys">,
   ): Promise<void>;
@@ -229,6 +229,8 @@ export interface DriverCalls {
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;
   settled(acks: Acks): void;
+  /** The read carries out the stored requests to rewind. */
+  rewind(read: number): void;
   /** No further acks come for this read. Resolves when its cursor is stored. */
   endRead(read: number): Promise<void>;
   close(): Promise<void>;
@@ -259,6 +261,7 @@ export interface RouterCalls {
   expects(records: number): void;
   wrote(written: TableRows): void;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
+  rewound(saved: PartitionCursor): Promise<SavedCursor>;
   epoch(partition: number): Promise<number>;
   advanceCursors(
     cursors: readonly PartitionCursor[],

@@ -159,7 +159,7 @@ Deno.test("PullSupervisor.commit() leaves the offset of a connector's partition 
       messageBytesMax: 1,
       read: () => Promise.reject(new ConveyorError(Code.Unavailable, "away")),
       mayLog: () => false,
-      keepUntil: () => {},
+      keepFor: () => {},
     });
     // The first look begins the pulls. The second forgets the sources that no node pulls.
     for (const _look of [1, 2]) {

@@ -18,6 +18,7 @@ import { sharingSink } from "../../../../pipelines/plan/related_plans.ts";
 import { Ids, shownId } from "../../../../pipelines/plan/shown_ids.ts";
 import { storedPlan } from "../../../../pipelines/plan/stored_plan.ts";
 import { audit, authorOf } from "../../audit.ts";
+import { waitWarnings } from "../../../problems/waiting_sources.ts";
 import { checkedPlan, checkHosted, refuse } from "../pipeline_checks.ts";
 import { EditReview, type ReviewParts } from "./edit_review.ts";
 import type { Step } from "./joint_entry.ts";
@@ -54,12 +55,15 @@ export class PipelineEdits {
   readonly #replicated: ReplicatedState;
   readonly #hosted: HostedLifecycle;
   readonly #parts: ReviewParts;
+  readonly #holdingStages: (pipelineId: string) => readonly string[];
 
   constructor(
     replicated: ReplicatedState,
     hosted: HostedLifecycle,
     letters: ReviewParts["letters"],
+    holdingStages: (pipelineId: string) => readonly string[],
   ) {
+    this.#holdingStages = holdingStages;
     this.readers = new SharedReaders(replicated);
     this.#replicated = replicated;
     this.#hosted = hosted;
@@ -110,6 +114,9 @@ export class PipelineEdits {
     refuse(written.config, review.faults);
     if (before && action === "update") await this.#hosted.update(plan, before);
     const { config } = plan;
+    const waits = before && config.enabled
+      ? waitWarnings(before, plan, this.#holdingStages(config.id))
+      : [];
     const common = {
       pipelineId: config.id,
       config: checked.bytes,
@@ -136,7 +143,11 @@ export class PipelineEdits {
           ...await this.#hosted.kept(plan),
         ];
         const { text } = Ids.showing(config);
-        return [...[...checked.warnings, ...late].map(text), ...review.lines];
+        return [
+          ...[...checked.warnings, ...late].map(text),
+          ...review.lines,
+          ...waits,
+        ];
       },
     };
   }
