@@ -44,6 +44,12 @@ export class SteadyClock implements Clock {
     return Math.min(wallMs, monotonicMs + this.#offsetMs);
   };
 
+  /** As `nowMs`, but it also ignores a clock that was set back, for ten minutes. */
+  readonly trustedMs = (): number => {
+    const nowMs = this.nowMs();
+    return this.#jump ? this.#clock.monotonicMs() + this.#offsetMs : nowMs;
+  };
+
   /** The time to use for deletion. Nothing expires in the first ten minutes after the start. */
   readonly expiryMs = (): number => {
     const runsForMs = this.#clock.monotonicMs() - this.#startMs;

@@ -120,7 +120,7 @@ export class RunningRouter {
     const drainEndsAtMs = performance.now() + this.#options.drainTimeoutMs;
     await this.#drain();
     await Promise.all([
-      this.#records!.placement?.keys.offer(),
+      this.#records!.placement?.keys.handOver(),
       // It cannot tell a scale-down from a restart.
       isExtra(this.#options) &&
       this.#services!.mover.handOver(drainEndsAtMs - performance.now()),

@@ -270,6 +270,22 @@ export interface ClaimKeysRequest {
   nodeId: number;
   /** The digests of the keys, 16 bytes each. */
   digests: Uint8Array;
+  /**
+   * Keys whose records have arrived at the calling router. The called router
+   * remembers them, and ignores `digests`.
+   */
+  arrived?: ArrivedKeys | undefined;
+}
+
+/** The latest keys of a router. */
+export interface ArrivedKeys {
+  /** Entries of 28 bytes, as in the files of a data directory. */
+  entries: Uint8Array;
+  /**
+   * The present time on the clock that has stamped the entries, in ms since the
+   * epoch.
+   */
+  nowMs: number;
 }
 
 /** The claimed keys that are not new to the called router. */
@@ -281,6 +297,11 @@ export interface ClaimKeysResponse {
    * later.
    */
   busy: number[];
+  /**
+   * True if it remembers the keys in `arrived`. Otherwise the caller must make
+   * it fetch all keys.
+   */
+  hasArrivedKeys?: boolean | undefined;
 }
 
 /** A key whose first record has arrived. */

@@ -18,6 +18,24 @@ export const dedupeMutants: readonly Mutant[] = [
       to: "",
     }],
   },
+  {
+    name: "dedupe keys stay at the router that crashes",
+    job: "integration/dedupe/dedupe_cluster",
+    edits: [{
+      file: "lib/router/hosting/placement/key_exchange.ts",
+      from: "file.append(entries);",
+      to: "",
+    }],
+  },
+  {
+    name: "dedupe keys expire from a wrong clock",
+    job: "lib/core/dedupe/key_clock",
+    edits: [{
+      file: "lib/core/dedupe/key_clock.ts",
+      from: "steady.trustedMs()",
+      to: "latestMs",
+    }],
+  },
   inFlows(
     "dedupe claims of two routers both pass",
     "lib/core/dedupe/key_questions.ts",

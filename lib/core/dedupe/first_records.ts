@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** The records in flight that have passed a dedupe stage, by digest. Each record is a link of its bucket's chain. */
+import { invariant } from "../../base/invariant.ts";
 import { type Digest, isSameDigest } from "./digest.ts";
 
 /** Buckets for the keys of records in flight, a power of two. With more records, a search takes longer. */
@@ -27,6 +28,7 @@ export class FirstRecords<T extends Link<T>> {
   }
 
   add(first: T): void {
+    invariant(!this.get(first.digest), "a key has two first records");
     const bucket = bucketOf(first.digest);
     first.next = this.#buckets[bucket];
     this.#buckets[bucket] = first;
@@ -35,10 +37,11 @@ export class FirstRecords<T extends Link<T>> {
   /** The record must have been added. */
   delete(first: T): void {
     const bucket = bucketOf(first.digest);
-    let link = this.#buckets[bucket]!;
+    let link = this.#buckets[bucket];
     if (link === first) this.#buckets[bucket] = first.next;
     else {
-      while (link.next !== first) link = link.next!;
+      while (link && link.next !== first) link = link.next;
+      invariant(link, "a first record is not in its bucket");
       link.next = first.next;
     }
     first.next = undefined;

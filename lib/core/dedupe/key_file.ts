@@ -6,6 +6,7 @@
 import { dirname } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
+import { invariant } from "../../base/invariant.ts";
 import { log } from "../../base/log.ts";
 import { nextTurn } from "../../base/pause.ts";
 import {
@@ -23,12 +24,16 @@ export const dedupeFileRetryMs = 60_000;
 export class KeyFile implements KeyMemory {
   /** A merge replaces it. */
   table: KeyTable;
+  /** Called with the number of the newest keys that `save` has found in the table. */
+  onSaved: (added: number) => void = () => {};
   readonly #path: string;
   readonly #clock: Clock;
   /** Undefined if the whole file must be written. */
   #file: Deno.FsFile | undefined;
   /** Number of entries in the file. */
   #stored = 0;
+  /** The table's `added` at the last write. */
+  #addedBefore = 0;
   /** No write is tried before this time. */
   #retryAtMs = -Infinity;
 
@@ -42,19 +47,22 @@ export class KeyFile implements KeyMemory {
     } catch (error) {
       if (!(error instanceof Deno.errors.NotFound)) this.#failed("read", error);
     }
+    this.#addedBefore = this.table.added;
   }
 
-  save(added: number): void {
-    if (this.#clock.monotonicMs() < this.#retryAtMs) return;
-    const { count } = this.table;
-    try {
-      this.#stored += Math.min(added, count);
-      if (this.#file && this.#stored <= 2 * count + dedupeChunkKeys) {
-        this.#write(added);
-      } else this.#replace();
-    } catch (error) {
-      this.#failed("write", error);
-    }
+  save(): void {
+    const added = this.table.added - this.#addedBefore;
+    if (added === 0) return;
+    this.#store();
+    this.onSaved(added);
+  }
+
+  /** Appends the latest entries of another router. They are not for `onSaved`, because that router tells all others. */
+  append(entries: Uint8Array): void {
+    this.save();
+    const nowMs = this.#clock.nowMs();
+    this.table.load(this.table.reconcile(entries, nowMs).unknown, nowMs);
+    this.#store();
   }
 
   /** Adds the entries of another router, even if `parts` fails after some. One merge can run at a time. */
@@ -71,8 +79,9 @@ export class KeyFile implements KeyMemory {
     } finally {
       if (others.length > 0) await this.#add(others);
       if (others.length > 0 || isChanged) {
+        this.save();
         this.#closeFile();
-        this.save(0);
+        this.#store();
       }
     }
   }
@@ -87,13 +96,31 @@ export class KeyFile implements KeyMemory {
     const steps = mergedKeys(this.table, others, () => this.#clock.nowMs());
     let step = steps.next();
     for (; !step.done; step = steps.next()) await nextTurn();
+    this.save();
     const { limits } = this.table;
     this.table = Object.assign(step.value, { limits });
+    this.#addedBefore = this.table.added;
     if (this.table.evicted === 0) return;
     log.warn(
       "Dedupe stage has no room for the keys of all routers, and forgets the oldest early: raise max_keys",
       { path: this.#path, room: limits.keysMax },
     );
+  }
+
+  #store(): void {
+    const { count, added } = this.table;
+    const fresh = Math.min(added - this.#addedBefore, count);
+    invariant(fresh >= 0, "a file has more keys than its table has got");
+    this.#addedBefore = added;
+    if (this.#clock.monotonicMs() < this.#retryAtMs) return;
+    try {
+      this.#stored += fresh;
+      if (this.#file && this.#stored <= 2 * count + dedupeChunkKeys) {
+        this.#write(fresh);
+      } else this.#replace();
+    } catch (error) {
+      this.#failed("write", error);
+    }
   }
 
   #read(): void {

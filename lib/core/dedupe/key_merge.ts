@@ -5,7 +5,7 @@ import { entryBytes, KeyTable, timeOfEntry } from "./key_table.ts";
 
 /**
  * Builds a new table in steps, so that the old one can work between them. The last step also takes the
- * keys that the old table has got meanwhile. A full table keeps the newest keys of both routers.
+ * keys that the old table has got meanwhile, some of which `others` can have too. A full table keeps the newest keys of both routers.
  */
 export function* mergedKeys(
   own: KeyTable,
@@ -27,10 +27,12 @@ export function* mergedKeys(
         at,
       );
     }
-    merged.load(chunk.subarray(0, at), nowMs());
+    merged.loadNew(chunk.subarray(0, at), nowMs());
     yield;
   }
-  for (const part of own.latest(own.added - added)) merged.load(part, nowMs());
+  for (const part of own.latest(own.added - added)) {
+    merged.loadNew(part, nowMs());
+  }
   return merged;
 }
 

@@ -6,7 +6,9 @@
  * An entry has 16 bytes of the key's digest, the time in ms (float64) and the owner (uint32), both
  * little-endian. Files store entries in this form.
  */
+import { invariant } from "../../base/invariant.ts";
 import { dedupeChunkKeys } from "../limits.ts";
+import { viewOf } from "../records/byte_writer.ts";
 import type { DedupeSettings } from "../topology/types.ts";
 import type { Digest } from "./digest.ts";
 
@@ -21,6 +23,23 @@ export function timeOfEntry(entries: DataView, at: number): number {
   return entries.getFloat64(at + timeAt, true);
 }
 
+function digestOfEntry(entries: DataView, at: number): Digest {
+  return {
+    a: entries.getInt32(at),
+    b: entries.getInt32(at + 4),
+    c: entries.getInt32(at + 8),
+    d: entries.getInt32(at + 12),
+  };
+}
+
+/** Moves the times of the entries to another clock. */
+export function shiftTimes(entries: Uint8Array, byMs: number): void {
+  const view = viewOf(entries);
+  for (let at = 0; at + entryBytes <= entries.length; at += entryBytes) {
+    view.setFloat64(at + timeAt, timeOfEntry(view, at) + byMs, true);
+  }
+}
+
 /** The owner of a key is a hash of the first record's id. */
 export class KeyTable {
   /** An edit of the stage changes them. They then apply to all keys. */
@@ -28,7 +47,7 @@ export class KeyTable {
   count = 0;
   /** Number of keys that were removed before their time, because the table was full. */
   evicted = 0;
-  /** Number of calls of `add`. */
+  /** Number of keys that `add` and `load` have appended. */
   added = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(this.#bytes.buffer);
@@ -83,22 +102,13 @@ export class KeyTable {
     entries: Uint8Array,
     nowMs: number,
   ): { readonly unknown: Uint8Array; readonly isChanged: boolean } {
-    const view = new DataView(
-      entries.buffer,
-      entries.byteOffset,
-      entries.length,
-    );
+    const view = viewOf(entries);
     const unknown = new Uint8Array(entries.length);
     let length = 0, isChanged = false;
     for (let at = 0; at + entryBytes <= entries.length; at += entryBytes) {
       const atMs = timeOfEntry(view, at);
       if (!(Math.abs(nowMs - atMs) < this.limits.withinMs)) continue;
-      const place = this.#find({
-        a: view.getInt32(at),
-        b: view.getInt32(at + 4),
-        c: view.getInt32(at + 8),
-        d: view.getInt32(at + 12),
-      }, nowMs);
+      const place = this.#find(digestOfEntry(view, at), nowMs);
       if (place === none) {
         for (let i = 0; i < entryBytes; i++) {
           unknown[length++] = entries[at + i]!;
@@ -107,9 +117,9 @@ export class KeyTable {
       }
       const start = place * entryBytes,
         owner = view.getUint32(at + ownerAt, true);
-      const order = atMs - timeOfEntry(this.#view, start) ||
-        owner - this.#view.getUint32(start + ownerAt, true);
-      if (order >= 0) continue;
+      const ownOwner = this.#view.getUint32(start + ownerAt, true);
+      const order = atMs - timeOfEntry(this.#view, start) || owner - ownOwner;
+      if (owner === ownOwner || order > 0) continue;
       this.#bytes.set(entries.subarray(at, at + entryBytes), start);
       isChanged = true;
     }
@@ -122,10 +132,10 @@ export class KeyTable {
     if (capacity > this.#older.length) this.#grow(capacity);
   }
 
-  /** A copy of all entries, in order, in parts of a bounded size. */
-  copies(): Uint8Array[] {
+  /** A copy of the newest entries, in order, in parts of a bounded size. */
+  copies(count: number = this.count): Uint8Array[] {
     const partBytes = dedupeChunkKeys * entryBytes;
-    return this.latest(this.count).flatMap((bytes) =>
+    return this.latest(count).flatMap((bytes) =>
       Array.from(
         { length: Math.ceil(bytes.length / partBytes) },
         (_, n) => bytes.slice(n * partBytes, (n + 1) * partBytes),
@@ -141,7 +151,19 @@ export class KeyTable {
       for (let i = 0; i < entryBytes; i++) {
         this.#bytes[start + i] = entries[at + i]!;
       }
-      if (!this.#isOver(place, nowMs)) this.#link(place);
+      if (this.#isOver(place, nowMs)) continue;
+      this.#link(place);
+      this.added++;
+    }
+  }
+
+  /** Adds the entries whose keys are unknown. */
+  loadNew(entries: Uint8Array, nowMs: number): void {
+    const view = viewOf(entries);
+    for (let at = 0; at + entryBytes <= entries.length; at += entryBytes) {
+      const digest = digestOfEntry(view, at);
+      if (this.#find(digest, nowMs) !== none) continue;
+      this.load(entries.subarray(at, at + entryBytes), nowMs);
     }
   }
 
@@ -200,6 +222,7 @@ export class KeyTable {
   }
 
   #link(place: number): void {
+    invariant(this.count < this.#older.length, "a key overwrites the oldest");
     const bucket = this.#bucketOf(place);
     this.#older[place] = this.#newest[bucket]!;
     this.#newest[bucket] = place;
@@ -208,11 +231,15 @@ export class KeyTable {
 
   /** The oldest entry is the last of its bucket. */
   #removeOldest(): void {
+    invariant(this.#older[this.#first] === none, "the oldest key has an older");
     const bucket = this.#bucketOf(this.#first);
     let place = this.#newest[bucket]!;
     if (place === this.#first) this.#newest[bucket] = none;
     else {
-      while (this.#older[place] !== this.#first) place = this.#older[place]!;
+      while (place !== none && this.#older[place] !== this.#first) {
+        place = this.#older[place]!;
+      }
+      invariant(place !== none, "the oldest key is not in its bucket");
       this.#older[place] = none;
     }
     this.#first = (this.#first + 1) % this.#older.length;
@@ -221,6 +248,7 @@ export class KeyTable {
 
   #grow(capacity: number): void {
     const { count } = this;
+    invariant(capacity > count, "a table of keys grows without gaining room");
     const bytes = new Uint8Array(capacity * entryBytes);
     let at = 0;
     for (const part of this.latest(count)) {

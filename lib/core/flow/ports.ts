@@ -9,6 +9,7 @@
 import type { LateCause } from "../../base/gateway.ts";
 import type { RetryPolicy } from "../../base/retry.ts";
 import type { Lease } from "../cluster/consensus/node_lease.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { KeyAnswer, KeyQuestion } from "../dedupe/key_questions.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../topology/types.ts";
@@ -266,11 +267,13 @@ export interface DeadLetterPort {
 /** The keys that a dedupe stage remembers. */
 export interface KeyMemory {
   readonly table: KeyTable;
-  /** Stores this many of the newest keys. Never throws. */
-  save(added: number): void;
+  /** Stores the keys that were added to the table since the last call. Never throws. */
+  save(): void;
 }
 
 export interface KeyPort {
+  /** The clock for the times of keys. @default the clock of the flow */
+  readonly clock?: Clock;
   /** The memory that all versions of a stage share. It gets these limits. */
   memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory;
 }

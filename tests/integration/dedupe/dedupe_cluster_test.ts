@@ -2,6 +2,8 @@
  * Goal: with a dedupe stage on three routers, each key passes once. Method: real processes get each key at the same
  * time, by pushes, webhooks and a file, while they restart one by one. Then one is killed with keys in flight.
  */
+import { hash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
@@ -24,6 +26,16 @@ async function post(port: number, ids: number[]): Promise<boolean> {
     .catch(() => {});
   await response?.body?.cancel();
   return response?.ok === true;
+}
+
+/** True if a file in this data directory has the key of the id. */
+function hasKey(dataDir: string, id: number): boolean {
+  const digest = hash("sha256", `"json.id"${id}`, "buffer").subarray(0, 16);
+  return Array.from(Deno.readDirSync(`${dataDir}/dedupe`))
+    .filter(({ name }) => name.endsWith(".keys"))
+    .some(({ name }) =>
+      readFileSync(`${dataDir}/dedupe/${name}`).includes(digest)
+    );
 }
 
 Deno.test("each key passes a dedupe stage of three routers once", async (t) => {
@@ -117,6 +129,9 @@ Deno.test("each key passes a dedupe stage of three routers once", async (t) => {
     await until(async () => await waitingAt("out") === 1);
     const copies = [1, 2].map((n) => push(nodes[n].url, "slow", [1]));
     await until(async () => await waitingAt("new") === 2);
+    // Only this router gets the key -1, and its crash must not take that key along.
+    await push(nodes[0].url, "shop", [-1]);
+    await until(() => hasKey(`${folder}/${nodes[1].id}`, -1));
     await nodes[0].kill();
     lost.abort();
     assert(await first);
@@ -129,6 +144,11 @@ Deno.test("each key passes a dedupe stage of three routers once", async (t) => {
     );
     await Promise.all(copies);
     assertEquals(idsIn("slow.jsonl"), [1]);
+  });
+
+  await t.step("and the keys of the killed router stay", async () => {
+    for (const { url } of nodes.slice(1)) await push(url, "shop", [-1, -2]);
+    assertEquals(idsIn("out.jsonl").filter((id) => id < 0), [-2, -1]);
   });
 
   await t.step("and the last router goes on without a majority", async () => {

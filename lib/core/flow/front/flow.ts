@@ -296,7 +296,8 @@ export class Flow implements AsyncDisposable {
   ): KeyAnswer {
     const versions = this.#versionsOf(pipelineId, stageId);
     const runs = versions.flatMap(({ dedupe }) => dedupe ?? []);
-    const nowMs = this.#context.ports.clock.nowMs();
+    const { keys, clock } = this.#context.ports;
+    const nowMs = (keys?.clock ?? clock).nowMs();
     return answerAbout(digests, { table, runs, nowMs }, askerGoesFirst);
   }
 

@@ -7,6 +7,7 @@
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
 import { returnBytes } from "../../../base/byte_pool.ts";
+import type { Clock } from "../../../base/clock.ts";
 import { log } from "../../../base/log.ts";
 import { BatchView } from "../../records/batch_view.ts";
 import type { Digest } from "../../dedupe/digest.ts";
@@ -125,6 +126,7 @@ export class DedupeRun {
   #duplicates = 0;
   readonly #stage: StageScope;
   readonly #settings: DedupeSettings;
+  readonly #clock: Clock;
   readonly #readKey: ReadKey;
   readonly #owners: KeyOwners;
   readonly #owner: Owner;
@@ -134,16 +136,15 @@ export class DedupeRun {
   /** Duplicates whose first record has ended. */
   #released: Duplicates[] = [];
   #memory: KeyMemory | undefined;
-  /** Keys that are in the table and not saved yet. */
-  #unsaved = 0;
   #isDue = false;
   #isClosed = false;
   readonly #warnings: Set<string> = new Set();
 
   constructor(stage: StageScope, settings: DedupeSettings) {
-    const { pipeline } = stage.run;
+    const { pipeline, context: { ports } } = stage.run;
     this.#stage = stage;
     this.#settings = settings;
+    this.#clock = ports.keys?.clock ?? ports.clock;
     this.#readKey = keyReader(settings.key);
     this.#owners = new KeyOwners(stage.run, settings);
     const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
@@ -265,7 +266,7 @@ export class DedupeRun {
 
   /** A retry of the record that owns a key is no duplicate. */
   #isDuplicate(digest: Digest, identity: number): boolean {
-    const nowMs = this.#stage.run.context.ports.clock.nowMs();
+    const nowMs = this.#clock.nowMs();
     const owner = this.#keys.table.ownerOf(digest, nowMs);
     return owner !== undefined && owner !== identity;
   }
@@ -273,12 +274,12 @@ export class DedupeRun {
   /** If the record does not pass, it waits, or its slot is added to `dropped`. */
   #passes(record: Keyed, dropped: number[], firsts: Firsts): boolean {
     const { buffer, index, digest } = record;
-    const { tracker, ports: { clock } } = this.#stage.run.context;
+    const { tracker } = this.#stage.run.context;
     const slot = buffer.slots[index]!;
     const origin = tracker.originOf(slot), { rewound } = origin.batch;
     const identity = this.#owners.identityOf(origin);
     const hasPassed = rewound &&
-      this.#owners.hasPassed(digest, rewound, clock.nowMs());
+      this.#owners.hasPassed(digest, rewound, this.#clock.nowMs());
     const first = this.#inFlight.get(digest);
     // The parts of one record share its ack, so they need not wait for each other.
     const isPart = first?.slot === slot && !first.isAway;
@@ -327,20 +328,19 @@ export class DedupeRun {
   /** A rewind adds no key. It passes hours in seconds, and new records for the other sinks would count as duplicates. */
   #arrived({ digest, identity, lasting = identity, rewound }: First): void {
     if (!rewound) return this.#remember(digest, lasting, 0);
-    const nowMs = this.#stage.run.context.ports.clock.nowMs();
+    const nowMs = this.#clock.nowMs();
     if (this.#keys.table.ownerOf(digest, nowMs) === undefined) return;
     this.#owners.notePassed(digest, rewound, nowMs);
   }
 
   #remember(digest: Digest, owner: number, ageMs: number): void {
-    const nowMs = this.#stage.run.context.ports.clock.nowMs();
+    const nowMs = this.#clock.nowMs();
     const { table } = this.#keys;
     if (table.ownerOf(digest, nowMs) !== undefined) return;
     // Another router may still run a version with a longer `within`.
     if (ageMs >= table.limits.withinMs) return;
     const { evicted } = table;
     table.add(digest, owner, nowMs - ageMs);
-    this.#unsaved++;
     if (table.evicted === evicted) return;
     this.#warn(
       "Dedupe stage is full and forgets its oldest keys early: raise max_keys",
@@ -351,8 +351,7 @@ export class DedupeRun {
   /** Saves the new keys, and decides again about the released duplicates. */
   #catchUp(): void {
     this.#isDue = false;
-    if (this.#unsaved > 0) this.#keys.save(this.#unsaved);
-    this.#unsaved = 0;
+    this.#memory?.save();
     const dropped: number[] = [];
     for (const duplicates of this.#released.splice(0)) {
       this.#decideAgain(duplicates, dropped);

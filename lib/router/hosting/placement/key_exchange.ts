@@ -1,27 +1,46 @@
 /**
- * Copies the keys of dedupe stages between routers, so that they outlast a router. A router makes the others fetch
- * its keys when it starts and when it stops. A key exists only after its record has arrived, so the key of another
- * router never drops the only copy of a record.
+ * Copies the keys of dedupe stages between routers, so that they outlast a router. A router exchanges all keys with
+ * the others when it starts, and then sends them each new key (`key_feed.ts`). A key exists only after its record has
+ * arrived, so the key of another router never drops the only copy of a record.
  */
-import type { GetKeysRequest } from "../../../../proto/messages/placement.ts";
+import type {
+  ArrivedKeys,
+  ClaimKeysRequest,
+  GetKeysRequest,
+} from "../../../../proto/messages/placement.ts";
 import type { Pipeline } from "../../../../proto/messages/state.ts";
 import { placementService } from "../../../../proto/services.ts";
-import { messageOf } from "../../../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  messageOf,
+  quote,
+} from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
 import { dedupeStagesIn } from "../../../core/cluster/state/pipeline_outline.ts";
 import type { State } from "../../../core/cluster/state/state.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { KeyFile } from "../../../core/dedupe/key_file.ts";
-import type { KeyTable } from "../../../core/dedupe/key_table.ts";
+import {
+  entryBytes,
+  type KeyTable,
+  shiftTimes,
+} from "../../../core/dedupe/key_table.ts";
+import type { ChannelPool } from "../../../core/net/channel_pool.ts";
 import type { DedupeFiles } from "../stages/dedupe_files.ts";
+import { KeyFeed } from "./key_feed.ts";
+import { askMs } from "./limits.ts";
 import type { Peers } from "./peers.ts";
 
 /** Time without new keys from another router. Then records flow without the rest of its keys. */
 const keysSilenceMs = 3_000;
 /** Time for the other routers to fetch the keys of this one. Then it stops without them. */
 const keysOfferMs = 20_000;
+/** Pause after a fetch has failed. The next keys from that router then start another one. */
+const keysRefetchMs = 60_000;
 
-const { getKeys, fetchKeys } = placementService.methods;
+const { getKeys, fetchKeys, claimKeys } = placementService.methods;
 
 export interface KeyExchangeParts {
   readonly nodeId: number;
@@ -36,9 +55,17 @@ export class KeyExchange {
   #last: Promise<void> = Promise.resolve();
   /** The fetches that have not begun. A second caller shares such a fetch. */
   readonly #queued: Map<string, Promise<void>> = new Map();
+  /** By the id of the other router. */
+  readonly #feeds: Map<number, KeyFeed> = new Map();
+  /** The routers whose keys the latest fetch did not get, with the time for another fetch. */
+  readonly #missed: Map<number, number> = new Map();
+  readonly #channels: ChannelPool;
+  #isClosed = false;
 
   constructor(parts: KeyExchangeParts) {
     this.#parts = parts;
+    this.#channels = parts.peers.newChannels();
+    parts.files.onArrived = (...keys) => this.#share(...keys);
   }
 
   /** Fetches the keys of all stages. Never rejects. */
@@ -48,6 +75,7 @@ export class KeyExchange {
     ]);
     // A router that does not answer delays a fetch once, and not for each stage.
     const answering = new Set(nodeIds);
+    for (const nodeId of nodeIds) this.#missed.delete(nodeId);
     await Promise.all(
       pipelines.flatMap(({ pipelineId, config }) =>
         dedupeStagesIn(config).map((stageId) => {
@@ -67,28 +95,104 @@ export class KeyExchange {
 
   /** Resolves when the other routers have fetched the keys of this one. Never rejects. */
   async offer(): Promise<void> {
-    const { nodeId, peers, files } = this.#parts;
+    const { peers, files } = this.#parts;
     if (files.isEmpty) return;
+    await Promise.all(peers.live.map((id) => this.#offerTo(id)));
+  }
+
+  /** Resolves when the other routers have the latest keys of this one, which stops. Never rejects. */
+  async handOver(): Promise<void> {
     await Promise.all(
-      peers.live.map((id) =>
-        peers.call(id, fetchKeys, { nodeId }, { timeoutMs: keysOfferMs })
-          .catch((error) => warn("give dedupe keys to", id, error))
-      ),
+      this.#parts.peers.live.map((id) => this.#feeds.get(id)?.finish()),
     );
   }
 
-  /** The keys of a stage, for another router. */
-  tableOf(
-    { pipelineId, createdAtMs, stageId }: GetKeysRequest,
-  ): KeyTable | undefined {
-    const pipeline = this.#parts.state.pipelines.get(pipelineId);
-    if (pipeline?.createdAtMs !== createdAtMs) return undefined;
-    return this.#fileOf(pipeline, stageId)?.table;
+  /** Remembers the latest keys of another router. */
+  take(stage: ClaimKeysRequest, { entries, nowMs }: ArrivedKeys): void {
+    if (entries.length % entryBytes !== 0) {
+      const rule = `must have ${entryBytes} bytes for each key`;
+      throw invalidArgument("arrived.entries", rule, entries.length);
+    }
+    const file = this.#presentFile(stage);
+    if (!file) {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `This router does not know the dedupe stage ${
+          quote(stage.stageId)
+        } yet`,
+      );
+    }
+    const { clock } = this.#parts.files;
+    shiftTimes(entries, clock.nowMs() - nowMs);
+    file.append(entries);
+    const refetchAtMs = this.#missed.get(stage.nodeId) ?? Infinity;
+    if (clock.monotonicMs() >= refetchAtMs) void this.fetchFrom([stage.nodeId]);
   }
 
-  /** Waits for the fetches, which end when `peers` is closed. */
-  close(): Promise<void> {
-    return this.#last;
+  /** The keys of a stage, for another router. */
+  tableOf(stage: GetKeysRequest): KeyTable | undefined {
+    return this.#presentFile(stage)?.table;
+  }
+
+  /** Waits for the calls, which end when `peers` is closed. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(Array.from(this.#feeds.values(), (it) => it.close()));
+    await this.#channels.close();
+    await this.#last;
+  }
+
+  #share(stage: GetKeysRequest, table: KeyTable, added: number): void {
+    const { nodeId, peers } = this.#parts;
+    const others = peers.members.filter((id) => id !== nodeId);
+    if (others.length === 0 || this.#isClosed) return;
+    const parts = table.copies(added);
+    for (const id of others) {
+      const feed = this.#feeds.getOrInsertComputed(id, () =>
+        new KeyFeed({
+          send: (...keys) => this.#send(id, ...keys),
+          offerAll: () => this.#offerTo(id),
+        }));
+      for (const part of parts) feed.add(stage, part);
+    }
+  }
+
+  /** A removed router needs no keys, and no router needs those of a removed stage. */
+  async #send(
+    id: number,
+    stage: GetKeysRequest,
+    entries: Uint8Array,
+  ): Promise<boolean> {
+    const { nodeId, peers, files } = this.#parts;
+    if (!peers.members.includes(id)) return false;
+    if (!this.#presentFile(stage)) return true;
+    const arrived = { entries, nowMs: files.clock.nowMs() };
+    const { hasArrivedKeys = false } = await peers.call(
+      id,
+      claimKeys,
+      { ...stage, nodeId, arrived },
+      { timeoutMs: askMs, channels: this.#channels },
+    );
+    return hasArrivedKeys;
+  }
+
+  async #offerTo(id: number): Promise<boolean> {
+    const { nodeId, peers } = this.#parts;
+    try {
+      await peers.call(id, fetchKeys, { nodeId }, { timeoutMs: keysOfferMs });
+      return true;
+    } catch (error) {
+      warn("give dedupe keys to", id, error);
+      return false;
+    }
+  }
+
+  #presentFile(
+    { pipelineId, createdAtMs, stageId }: GetKeysRequest,
+  ): KeyFile | undefined {
+    const pipeline = this.#parts.state.pipelines.get(pipelineId);
+    if (pipeline?.createdAtMs !== createdAtMs) return undefined;
+    return this.#fileOf(pipeline, stageId);
   }
 
   async #fetchStage(
@@ -96,7 +200,7 @@ export class KeyExchange {
     stageId: string,
     answering: Set<number>,
   ): Promise<void> {
-    const { state, peers } = this.#parts;
+    const { state, peers, files } = this.#parts;
     for (const nodeId of answering) {
       const pipeline = state.pipelines.get(pipelineId);
       if (!pipeline || !peers.live.includes(nodeId)) continue;
@@ -106,6 +210,7 @@ export class KeyExchange {
       )
         .catch((error) => {
           answering.delete(nodeId);
+          this.#missed.set(nodeId, files.clock.monotonicMs() + keysRefetchMs);
           warn("get dedupe keys from", nodeId, error);
         });
     }

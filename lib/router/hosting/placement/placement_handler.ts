@@ -84,7 +84,11 @@ export function placementHandlers(
         yield { entries };
       }
     },
-    claimKeys: (request) => otherKeys.answer(request),
+    claimKeys(request) {
+      if (!request.arrived) return otherKeys.answer(request);
+      keys.take(request, request.arrived);
+      return { hasArrivedKeys: true };
+    },
     async fetchKeys({ nodeId }, { signal }) {
       // The caller may have registered just now.
       await inTime(askMs, replicated.upToDate(signal).catch(() => {}));

@@ -87,7 +87,7 @@ export class RouterPlacement {
   }
 
   /**
-   * After a crash, only this router has its latest keys. A router that became live since the first fetch has not
+   * After a crash, only this router has its last keys. A router that became live since the first fetch has not
    * offered its keys to this one.
    */
   async #exchangeWhenLive(): Promise<void> {

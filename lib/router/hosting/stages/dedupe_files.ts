@@ -3,20 +3,27 @@
  * its file. A pipeline that is deleted and created again starts without keys.
  */
 import { hash } from "node:crypto";
+import type { GetKeysRequest } from "../../../../proto/messages/placement.ts";
 import type { Pipeline } from "../../../../proto/messages/state.ts";
-import { systemClock } from "../../../base/clock.ts";
+import { type Clock, systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
 import { dedupeStagesIn } from "../../../core/cluster/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../../core/cluster/state/pipelines.ts";
+import { keyClock } from "../../../core/dedupe/key_clock.ts";
 import { KeyFile } from "../../../core/dedupe/key_file.ts";
-import type { KeyLimits } from "../../../core/dedupe/key_table.ts";
+import type { KeyLimits, KeyTable } from "../../../core/dedupe/key_table.ts";
 import type { KeyPort } from "../../../core/flow/ports.ts";
 import { dedupeKeysMax } from "../../../core/limits.ts";
 
 const namePattern = /^[\da-f]{32}\.keys(\.new)?$/;
 
 export class DedupeFiles implements KeyPort {
+  readonly clock: Clock = keyClock(systemClock);
+  /** Called when records have arrived. Their keys are the newest `added` ones of the table. */
+  onArrived:
+    | ((stage: GetKeysRequest, table: KeyTable, added: number) => void)
+    | undefined;
   readonly #folder: string;
   readonly #state: { readonly pipelines: PipelinesView };
   readonly #routers: () => number;
@@ -46,7 +53,7 @@ export class DedupeFiles implements KeyPort {
     const keysMax = Math.min(each.keysMax * this.#routers(), dedupeKeysMax);
     const limits = { withinMs: each.withinMs, keysMax };
     const file = this.#files.get(name) ??
-      new KeyFile(`${this.#folder}/${name}`, limits, systemClock);
+      this.#open(name, { pipelineId, createdAtMs, stageId }, limits);
     file.table.limits = limits;
     this.#files.set(name, file);
     return file;
@@ -71,6 +78,12 @@ export class DedupeFiles implements KeyPort {
 
   close(): void {
     for (const file of this.#files.values()) file?.close();
+  }
+
+  #open(name: string, stage: GetKeysRequest, limits: KeyLimits): KeyFile {
+    const file = new KeyFile(`${this.#folder}/${name}`, limits, this.clock);
+    file.onSaved = (added) => this.onArrived?.(stage, file.table, added);
+    return file;
   }
 }
 

@@ -41,6 +41,10 @@ export const placementWalks: readonly Walk[] = [{
       ...claim,
       digests: new Uint8Array(3),
     });
+    await here.refuses(Code.InvalidArgument, methods.claimKeys, {
+      ...claim,
+      arrived: { entries: new Uint8Array(3) },
+    });
     const waiting = { ...stage, rate: 5, records: 1 };
     await there.answers(methods.reserveRate, waiting, {
       records: 1,

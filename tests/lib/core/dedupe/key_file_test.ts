@@ -30,7 +30,7 @@ class Opened extends KeyFile {
     for (let key = from; key < from + count; key++) {
       this.table.add(digest(key), key, this.time.nowMs());
     }
-    this.save(count);
+    this.save();
   }
 
   known(...keys: number[]): number[] {
