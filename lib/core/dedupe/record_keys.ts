@@ -8,7 +8,7 @@ import { fieldNamed, type RecordField } from "../records/field.ts";
 import { JsonFlag, JsonParts, scanJson } from "../records/json/json_scan.ts";
 import { hashOfNames, mixed } from "../flow/lineage.ts";
 import { readerSuffix } from "../topology/buffer_stages.ts";
-import type { CompiledPipeline } from "../topology/types.ts";
+import type { CompiledPipeline, SourceStage } from "../topology/types.ts";
 import { type Digest, digestOf } from "./digest.ts";
 
 /** The digest of the key, or the reason why the record has none. */
@@ -93,37 +93,57 @@ function memberNamed(bytes: Uint8Array, name: ByteWriter): number {
   return -1;
 }
 
+/** How a dedupe stage recognises a record of one source. */
+interface Recognition {
+  readonly hash: number;
+  /** The idempotency key counts if it begins with these bytes. Undefined if only the number counts. */
+  readonly keyStart: Uint8Array | undefined;
+}
+
+const anyKey: Uint8Array = new Uint8Array(0);
+
 /**
- * Returns a function that hashes the identity of a source's record. A connector numbers a record again
- * when it reads the record again, so its idempotency key counts. Each request of a webhook and each
- * poll of a function brings new records, although equal content has equal keys there. With `buffersByKey`, the key
- * counts behind the buffer of such a source too.
+ * Returns a function that hashes the identity of a source's record. A connector numbers a record again when it reads
+ * the record again, so its idempotency key counts. But a producer, a webhook and a polled function can give two
+ * records the same key, so their numbers count. Behind their buffer, a key counts only if the router has made it of
+ * the producer's number. With `buffersByKey`, each key counts there.
  */
 export function identityReader(
   { sources }: CompiledPipeline,
   buffersByKey = false,
 ): (view: RecordView, i: number) => number {
-  const byContent = sources.filter(({ keysByContent }) => keysByContent)
-    .flatMap(({ id }) => buffersByKey ? [id] : [id, id + readerSuffix]);
-  const byKey = new Set(
-    sources.filter(({ id, selector: { hosted } }) =>
-      hosted?.kind === "connector" && !byContent.includes(id)
-    ).map(({ selector }) => selector.serviceName),
-  );
-  let source = { id: "", hash: hashOfNames(""), isByKey: false };
+  const keyStarts = new Map(sources.map((source) => {
+    const buffered = sources.find(({ id }) => id + readerSuffix === source.id);
+    const keyStart = buffered && repeatsKeys(buffered) && !buffersByKey
+      ? new TextEncoder().encode(`${buffered.selector.serviceName}\0`)
+      : anyKey;
+    const counts = !repeatsKeys(source);
+    return [source.selector.serviceName, counts ? keyStart : undefined];
+  }));
+  let sourceId = "";
+  let source: Recognition = { hash: hashOfNames(""), keyStart: undefined };
   return (view, i) => {
     const { sourceIds, partitions, sequenceHighs, sequenceLows } = view.ids;
-    const id = sourceIds[i]!;
-    if (id !== source.id) {
-      source = { id, hash: hashOfNames(id), isByKey: byKey.has(id) };
+    if (sourceIds[i] !== sourceId) {
+      sourceId = sourceIds[i]!;
+      source = {
+        hash: hashOfNames(sourceId),
+        keyStart: keyStarts.get(sourceId),
+      };
     }
     let { hash } = source;
-    const key = source.isByKey ? view.idempotencyKey(i) : undefined;
-    if (key?.length) {
+    const { keyStart } = source;
+    const key = keyStart && view.idempotencyKey(i);
+    if (key?.length && keyStart?.every((byte, at) => key[at] === byte)) {
       for (let at = 0; at < key.length; at++) hash = mixed(hash ^ key[at]!);
       return hash >>> 0;
     }
     hash = mixed(mixed(hash ^ partitions[i]!) ^ sequenceHighs[i]!);
     return mixed(hash ^ sequenceLows[i]!) >>> 0;
   };
+}
+
+/** True if two records of the source can have the same idempotency key. */
+export function repeatsKeys({ selector, keysByContent }: SourceStage): boolean {
+  return selector.hosted?.kind !== "connector" || keysByContent === true;
 }

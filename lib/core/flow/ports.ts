@@ -310,6 +310,8 @@ export interface OffsetPort {
   ): PartitionPosition | undefined;
   /** Number of partitions that are known to have a committed hold or epoch. @default none */
   heldPartitions?(): number;
+  /** The highest epoch among the partitions of a source. @default 0 */
+  latestEpoch?(sourceId: string): number;
   /** Commits positions. A lower offset or an older epoch changes nothing. */
   commit(positions: readonly PartitionCommit[]): PromiseLike<void>;
 }

@@ -87,7 +87,7 @@ export interface SourceStage extends StageSettings {
   readonly kind: "source";
   /** For a connector, the indexes of the next stages that may get its unreadable records. */
   readonly unreadableTo?: readonly number[];
-  /** True for a connector that gives equal content equal idempotency keys. */
+  /** True for a connector that can give equal content equal idempotency keys. */
   readonly keysByContent?: boolean;
   /** True if a later stage needs the values that an update can omit. What was read for a version without this is read again. */
   readonly sendsWholeRows?: boolean;

@@ -59,7 +59,7 @@ export function compileWithFacts(
         },
       },
       ...targetKey && { targetKey },
-      ...facts.keysFrom && { keysByContent: true },
+      ...(facts.keysFrom || facts.listens) && { keysByContent: true },
       ...facts.callsAnyApi && { callsAnyApi: true },
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },
       ...facts.requestsPer && { requestsPer: facts.requestsPer },

@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
+import { SourceClient } from "@conveyor/grpc";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import {
   HostedRouter,
@@ -79,6 +80,30 @@ Deno.test("a dedupe stage keeps its keys over a restart and an edit, until its p
   await router.ctl("delete", "p", "--force");
   const folder = `${router.folder}/data/dedupe`;
   await until(() => [...Deno.readDirSync(folder)].length === 0);
+});
+
+Deno.test("a dedupe stage behind a buffer drops the duplicates of a producer with its own keys", async () => {
+  await using router = await HostedRouter.start();
+  const files = new Files(router);
+  await router.apply(
+    `{ id: p, enabled: true, buffer: { disk: { keep: 1h, partitions: 1 } }, edges: [in -> new -> write], stages: [
+      { id: in, source: shop },
+      { id: new, dedupe: { key: json.id, within: 1h } },
+      { id: write, connector: { file: { path: out.jsonl } } }] }`,
+  );
+  let n = 0;
+  const send = async (...ids: number[]) => {
+    await using shop = await SourceClient.connect(router.url, "shop");
+    await shop.push(ids.map((id) => ({
+      id: { idempotencyKey: `order-${id}` },
+      json: { id, n: n++ },
+    })));
+    await files.arrived(ids.at(-1)!);
+    return files.written.map((row) => row.n).join(" ");
+  };
+  assertEquals(await send(1, 1, 2), "0 2");
+  await router.restart("SIGTERM");
+  assertEquals(await send(2, 1, 3), "0 2 5");
 });
 
 Deno.test("a dedupe stage loses no key when its router is killed at random points", async () => {

@@ -173,6 +173,7 @@ export class DedupeRun {
 
   /** Forwards, drops or holds each record. */
   add(buffer: RecordBuffer, records: Records): void {
+    this.#owners.lookForReset();
     const { view } = buffer;
     const indexes = records === "all" ? firstPositions(view.count) : records;
     for (const index of indexes) join.add(view, index);
@@ -277,9 +278,10 @@ export class DedupeRun {
     const { tracker } = this.#stage.run.context;
     const slot = buffer.slots[index]!;
     const origin = tracker.originOf(slot), { rewound } = origin.batch;
-    const identity = this.#owners.identityOf(origin);
+    const nowMs = this.#clock.nowMs();
+    const identity = this.#owners.identityOf(origin, digest, nowMs);
     const hasPassed = rewound &&
-      this.#owners.hasPassed(digest, rewound, this.#clock.nowMs());
+      this.#owners.hasPassed(digest, rewound, nowMs);
     const first = this.#inFlight.get(digest);
     // The parts of one record share its ack, so they need not wait for each other.
     const isPart = first?.slot === slot && !first.isAway;
@@ -327,8 +329,11 @@ export class DedupeRun {
 
   /** A rewind adds no key. It passes hours in seconds, and new records for the other sinks would count as duplicates. */
   #arrived({ digest, identity, lasting = identity, rewound }: First): void {
-    if (!rewound) return this.#remember(digest, lasting, 0);
     const nowMs = this.#clock.nowMs();
+    if (!rewound) {
+      this.#owners.noteArrived(digest, nowMs);
+      return this.#remember(digest, lasting, 0);
+    }
     if (this.#keys.table.ownerOf(digest, nowMs) === undefined) return;
     this.#owners.notePassed(digest, rewound, nowMs);
   }

@@ -2,42 +2,78 @@
 /**
  * Lets a dedupe stage decide about a rewound record as it did the first time: only the owner of a known key passes.
  *
- * Take a webhook behind a buffer, whose sender repeats event 7 an hour later. Both records have the same idempotency
- * key, and each read gives them new numbers. A new record is compared by its number, so the second one is dropped. But
- * the stage remembers the first one by its idempotency key, because a rewind brings nothing else back. Both rewound
+ * Take a shop with a buffer, which repeats order 7 an hour later. Both records have the same idempotency key, and
+ * each read gives them new numbers. A new record is compared by its number, so the second one is dropped. But the
+ * stage remembers the first one by its idempotency key, because a rewind brings nothing else back. Both rewound
  * records then match the owner, so the stage also notes the keys that have passed in this rewind.
+ *
+ * After a reset of the shop itself, the buffer gets order 7 again, and does not say that it is the first record. So
+ * each record that matches the owner passes, unless the stage has noted its key since that reset.
  */
 import type { Digest } from "../../dedupe/digest.ts";
 import { type KeyLimits, KeyTable } from "../../dedupe/key_table.ts";
-import { identityReader } from "../../dedupe/record_keys.ts";
+import { identityReader, repeatsKeys } from "../../dedupe/record_keys.ts";
 import { readerSuffix } from "../../topology/buffer_stages.ts";
 import type { Origin } from "../acks/ack_tracker.ts";
 import type { Rewound } from "../acks/inbound_batch.ts";
+import { progressName } from "../admission/progress_name.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 
 type IdentityOf = ReturnType<typeof identityReader>;
 
 export class KeyOwners {
+  readonly #run: PipelineScope;
   readonly #identityOf: IdentityOf;
   /** Defined if a buffer can give different records the same idempotency key. */
   readonly #lastingOf: IdentityOf | undefined;
+  /** The names under which the sources of such a buffer have their offsets. */
+  readonly #progressNames: readonly string[];
   readonly #limits: KeyLimits;
+  /** The latest reset of these sources, or 0. */
+  #epoch = 0;
   /** The owner of each key is the id of the rewind. */
   #passed: KeyTable | undefined;
+  /** The keys whose records have arrived in that epoch. */
+  #sinceReset: KeyTable | undefined;
 
-  constructor({ pipeline }: PipelineScope, limits: KeyLimits) {
-    const { sources } = pipeline;
-    const hasEqualKeys = sources.some(({ id, keysByContent }) =>
-      keysByContent && sources.some((each) => each.id === id + readerSuffix)
+  constructor(run: PipelineScope, limits: KeyLimits) {
+    const { pipeline } = run;
+    const buffered = pipeline.sources.filter((source) =>
+      repeatsKeys(source) &&
+      pipeline.sources.some(({ id }) => id === source.id + readerSuffix)
     );
+    this.#run = run;
     this.#identityOf = identityReader(pipeline);
-    this.#lastingOf = hasEqualKeys ? identityReader(pipeline, true) : undefined;
+    this.#lastingOf = buffered.length > 0
+      ? identityReader(pipeline, true)
+      : undefined;
+    this.#progressNames = buffered.flatMap(({ selector: { serviceName } }) => [
+      serviceName,
+      progressName(serviceName, pipeline.id),
+    ]);
     this.#limits = limits;
   }
 
+  /** Call it for each batch. */
+  lookForReset(): void {
+    const { offsets } = this.#run.context.ports;
+    const epochs = this.#progressNames.map((name) =>
+      offsets.latestEpoch?.(name) ?? 0
+    );
+    const epoch = Math.max(0, ...epochs);
+    if (epoch === this.#epoch) return;
+    this.#epoch = epoch;
+    this.#sinceReset = new KeyTable(this.#limits);
+  }
+
   /** What the stage compares with the owner of a key. A replayed dead letter has no window. */
-  identityOf({ batch, place, window }: Origin): number {
-    const isAgain = batch.rewound !== undefined || window === undefined;
+  identityOf(
+    { batch, place, window }: Origin,
+    digest: Digest,
+    nowMs: number,
+  ): number {
+    const isAgain = batch.rewound !== undefined || window === undefined ||
+      this.#sinceReset && this.#sinceReset.ownerOf(digest, nowMs) === undefined;
     return (isAgain && this.#lastingOf || this.#identityOf)(batch.view, place);
   }
 
@@ -53,5 +89,9 @@ export class KeyOwners {
   notePassed(digest: Digest, { id }: Rewound, nowMs: number): void {
     if (!this.#lastingOf) return;
     (this.#passed ??= new KeyTable(this.#limits)).add(digest, id, nowMs);
+  }
+
+  noteArrived(digest: Digest, nowMs: number): void {
+    this.#sinceReset?.add(digest, 0, nowMs);
   }
 }

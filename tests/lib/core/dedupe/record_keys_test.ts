@@ -83,3 +83,31 @@ Deno.test("identityReader() knows a connector's record by its idempotency key, a
     assertNotEquals(identity(source, 1n, "a"), identity(source, 2n, "a"));
   }
 });
+
+Deno.test("behind a buffer, identityReader() trusts only the keys that belong to one record", () => {
+  const { plan } = readPipelines(
+    "p.yaml",
+    `{ id: p, buffer: disk, edges: [file -> out, spans -> out, push -> out], stages: [
+      { id: file, connector: { file: { path: a.csv, types: text } } },
+      { id: spans, connector: { otlp: { listen: "127.0.0.1:1" } } },
+      { id: push, source: shop }, { id: out, sink: out }] }`,
+  )[0]!;
+  const identityOf = identityReader(plan.running.pipeline!);
+  const isTrusted = (stage: string, key: string) => {
+    const sourceId = `p/${stage}.from-buffer`;
+    const records = [1n, 2n].map((sequenceNumber) => (
+      { id: { sourceId, sequenceNumber, idempotencyKey: bytes(key) } }
+    ));
+    const view = new RecordView().reset(batchCodec.encode({ records }))
+      .addBatch();
+    return identityOf(view, 0) === identityOf(view, 1);
+  };
+  assertEquals([isTrusted("file", "a"), isTrusted("push", "shop\0number")], [
+    true,
+    true,
+  ]);
+  assertEquals([isTrusted("spans", "a"), isTrusted("push", "shop-7")], [
+    false,
+    false,
+  ]);
+});

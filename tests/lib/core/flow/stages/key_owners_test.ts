@@ -43,3 +43,23 @@ Deno.test("a new record with an equal idempotency key is another record", () => 
     false,
   ]);
 });
+
+Deno.test("after a reset of a buffered producer, each key passes once more", () => {
+  const shop = { id: "in", selector: { serviceName: "shop" } };
+  let epoch = 0;
+  const owners = new KeyOwners({
+    pipeline: { id: "p", sources: [shop, sources[1]] },
+    context: { ports: { offsets: { latestEpoch: () => epoch } } },
+  }, { withinMs: 1_000, keysMax: 10 });
+  const digest = { a: 1, b: 2, c: 3, d: 4 };
+  const owner = owners.lastingOf(origin(1, 7));
+  const passes = (number: number) => {
+    owners.lookForReset();
+    const isOwner = owners.identityOf(origin(number, 7), digest, 0) === owner;
+    if (isOwner) owners.noteArrived(digest, 0);
+    return isOwner;
+  };
+  assertEquals(passes(2), false);
+  epoch = 71;
+  assertEquals([passes(3), passes(4)], [true, false]);
+});
