@@ -36,6 +36,33 @@ export const dedupeMutants: readonly Mutant[] = [
       to: "latestMs",
     }],
   },
+  {
+    name: "dedupe behind a buffer takes a producer's duplicate for a retry",
+    job: "integration/dedupe/dedupe",
+    edits: [{
+      file: "lib/core/dedupe/record_keys.ts",
+      from: "buffered && repeatsKeys(buffered)",
+      to: "buffered?.keysByContent",
+    }],
+  },
+  {
+    name: "dedupe behind a buffer drops what a reset of the producer sends",
+    job: "lib/core/flow/stages/key_owners",
+    edits: [{
+      file: "lib/core/flow/stages/key_owners.ts",
+      from: "this.#sinceReset = new KeyTable(this.#limits);",
+      to: "",
+    }],
+  },
+  {
+    name: "dedupe keys are changed by an edit of types",
+    job: "lib/pipelines/plan/edits/key_effects",
+    edits: [{
+      file: "lib/pipelines/plan/edits/effects.ts",
+      from: "...keyEffects(before, plan, known),",
+      to: "",
+    }],
+  },
   inFlows(
     "dedupe claims of two routers both pass",
     "lib/core/dedupe/key_questions.ts",

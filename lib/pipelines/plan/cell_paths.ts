@@ -14,12 +14,16 @@ import type {
   Stage,
 } from "../../../proto/messages/router.ts";
 import type { FieldViolation } from "../../base/errors.ts";
+import { optionText } from "../../base/option_words.ts";
 import {
   otherColumns,
   typesAdvice,
+  typesReason,
 } from "../../connectors/shared/formats/cells/given_types.ts";
 import type { CompiledStage } from "../../core/topology/types.ts";
 import { stagesBehind } from "./checks/edge_checks.ts";
+import { nameOf } from "./edits/effect.ts";
+import { keyedStages, plainCellRule, typesWith } from "./keyed_columns.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
@@ -91,10 +95,28 @@ export function cellFaults(plan: Plan): readonly FieldViolation[] {
     .filter(({ id, facts: { untypedCells: cells } }) =>
       cells?.areCertain && !cells.haveRules && cellUse(plan, id) === "open"
     )
-    .map(({ index, config }) => ({
+    .map(({ id, index, config }) => ({
       field: `stages[${index}].connector.${config.connector!.name}`,
-      description: `needs "types", ${typesAdvice()}`,
+      description: `needs "types", ${typesReason}. ${cellAdvice(plan, id)}`,
     }));
+}
+
+/** The pipeline may be stored without `types`, with keys of texts. So the first advice keeps those keys. */
+function cellAdvice(plan: Plan, sourceId: string): string {
+  const keyed = keyedStages(plan, sourceId)
+    .filter((it) => it.columns.length > 0 || it.hasAll || it.mayHaveOthers);
+  if (keyed.length === 0) return typesAdvice();
+  const names = keyed.map(({ stage }) => nameOf(stage)).join(" and ");
+  const rules = keyed.flatMap((each) =>
+    each.columns.map((column) => [column, plainCellRule(each)] as const)
+  );
+  // The rule of totals also serves a dedupe stage, so it comes last and wins.
+  rules.sort(([, a], [, b]) => Number(!!a.keep_empty) - Number(!!b.keep_empty));
+  const types = keyed.some((it) => it.hasAll || it.mayHaveOthers)
+    ? { [otherColumns]: { type: "text", keep_empty: true } }
+    : typesWith(rules, "auto");
+  const option = optionText("source", "types", types);
+  return `To keep any stored keys of ${names}, set ${option}. A new pipeline has a choice. ${typesAdvice()}`;
 }
 
 function impliedBy(

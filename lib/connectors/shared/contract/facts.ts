@@ -172,7 +172,9 @@ interface SinkFacts {
   };
   /** Set with `aggregate`. `forgets` is true if its ledger has a bound. */
   readonly totals?: Readonly<
-    Record<"hasId" | "hasWindow" | "forgets", boolean>
+    & Record<"hasId" | "hasWindow" | "forgets", boolean>
+    /** The record parts that identify an event or a group. */
+    & { keyParts: readonly string[] }
   >;
   readonly needsJson?: boolean;
   /** True if its mirror writes several tables in one transaction of SQL. */

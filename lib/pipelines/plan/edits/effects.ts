@@ -13,6 +13,7 @@ import { shownId } from "../shown_ids.ts";
 import { isTwin } from "./edit.ts";
 import type { Effect, Known } from "./effect.ts";
 import { type Source, sourcesIn } from "./inputs.ts";
+import { keyEffects } from "./key_effects.ts";
 import { workOf } from "./renames.ts";
 import {
   findsPosition,
@@ -55,6 +56,7 @@ export function effectsOf(change: Change, known: Known): readonly Effect[] {
     ...lateWasEffects(before.config, plan.config),
     ...sourceEffects(before, plan, earlier, known),
     ...stageEffects(before, plan, known),
+    ...keyEffects(before, plan, known),
     ...bufferEffects(before, plan, known),
     ...unusedEffects(before, plan),
     ...lackWarnings(before, plan, new Set(resumed.map(({ id }) => id)))

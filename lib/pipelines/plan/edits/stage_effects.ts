@@ -12,6 +12,7 @@ import {
   wasAdvice,
   wasFault,
 } from "./effect.ts";
+import { outdatesKeys } from "./key_effects.ts";
 import { workOf } from "./renames.ts";
 
 export function stageEffects(
@@ -42,7 +43,12 @@ export function stageEffects(
     ].filter((text) => typeof text === "string");
     return [
       ...texts.map((text) => ({ text, advice: heir && wasAdvice(old, heir) })),
-      ...dedupeEffects(old, same, heir, plan),
+      ...dedupeEffects(
+        old,
+        same,
+        heir && outdatesKeys(before, plan, old) ? undefined : heir,
+        plan,
+      ),
       ...!same && known.isRewound(old.id)
         ? [rewindEffect(old, heir, plan)]
         : [],
@@ -78,6 +84,15 @@ function dedupeEffects(
   if (heir) {
     const harm = 'Without "was", repeats of earlier records would pass';
     return [wasFault(old, heir, plan, harm)];
+  }
+  if (
+    next?.key.toSorted().join() === old.config.dedupe!.key.toSorted().join()
+  ) {
+    const field = `stages[${same!.index}].dedupe.key`;
+    const description = `must keep the order [${
+      key.replaceAll(",", ", ")
+    }], or the stored keys would not match, and repeats of earlier records would pass`;
+    return [{ fault: { field, description } }];
   }
   const cause = next ? 'its "key" changes' : "it is removed";
   return [{

@@ -65,11 +65,14 @@ export function isAuto({ written }: ColumnRule): boolean {
 }
 
 /** Follows the words that ask for `types`. */
+export const typesReason =
+  'because the cells of CSV or a sheet do not go only into tables, and "19.90" + 5 is "19.905"';
+
 export function typesAdvice(): string {
   const [auto, text] = ["auto", "text"].map((type) =>
     optionText("source", "types", type)
   );
-  return `because the cells of CSV or a sheet do not go only into tables, and "19.90" + 5 is "19.905". For numbers, booleans and dates, set ${auto}. For texts, set ${text}`;
+  return `For numbers, booleans and dates, set ${auto}. For texts, set ${text}`;
 }
 
 /** A reader calls this before its first cell. A pipeline whose user must choose the types has `types: {}`. */
@@ -77,6 +80,6 @@ export function requireTypes(types: GivenTypes | undefined): void {
   if (types?.size !== 0) return;
   throw new ConveyorError(
     Code.FailedPrecondition,
-    `the source needs "types", ${typesAdvice()}`,
+    `the source needs "types", ${typesReason}. To keep any stored keys of dedupe or totals, name only other columns in "types". A new pipeline has a choice. ${typesAdvice()}`,
   );
 }

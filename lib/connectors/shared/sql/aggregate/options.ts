@@ -191,13 +191,16 @@ export function aggregateFacts(
   table: string,
 ): Facts {
   if (!aggregate) return {};
-  const { id, window } = aggregate;
+  const { id, by, window } = aggregate;
   const readsKeys = id?.some(({ part }) => part === "idempotency_key") ?? true;
   return {
     totals: {
       hasId: id !== undefined,
       hasWindow: window !== undefined,
       forgets: window?.close_after !== undefined,
+      keyParts: [...id ?? [], ...by?.values() ?? []].flatMap(({ part }) =>
+        part ?? []
+      ),
     },
     needsJson: fieldsOf(aggregate).some(({ jsonPath }) => jsonPath),
     keyScope: readsKeys ? table : undefined,
