@@ -274,6 +274,8 @@ export interface KeyMemory {
 export interface KeyPort {
   /** The clock for the times of keys. @default the clock of the flow */
   readonly clock?: Clock;
+  /** The epoch of the latest reset of a pipeline's source, in any partition. @default 0 */
+  latestEpoch?(pipelineId: string, sourceName: string): number;
   /** The memory that all versions of a stage share. It gets these limits. */
   memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory;
 }
@@ -310,8 +312,6 @@ export interface OffsetPort {
   ): PartitionPosition | undefined;
   /** Number of partitions that are known to have a committed hold or epoch. @default none */
   heldPartitions?(): number;
-  /** The highest epoch among the partitions of a source. @default 0 */
-  latestEpoch?(sourceId: string): number;
   /** Commits positions. A lower offset or an older epoch changes nothing. */
   commit(positions: readonly PartitionCommit[]): PromiseLike<void>;
 }

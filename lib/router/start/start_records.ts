@@ -155,11 +155,6 @@ export async function startRecords(
     offsets: {
       committed: (...partition) => state.position(...partition),
       heldPartitions: () => state.partitionHolds.size,
-      latestEpoch: (sourceId) =>
-        state.partitionHolds.list(sourceId).reduce(
-          (latest, { epoch }) => Math.max(latest, epoch),
-          0,
-        ),
       commit: (positions) => pulls.commit(positions),
     },
     targetKeyOf: (pipelineId, stage) => targetKeyOf(state, pipelineId, stage),

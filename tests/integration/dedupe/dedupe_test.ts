@@ -104,6 +104,13 @@ Deno.test("a dedupe stage behind a buffer drops the duplicates of a producer wit
   assertEquals(await send(1, 1, 2), "0 2");
   await router.restart("SIGTERM");
   assertEquals(await send(2, 1, 3), "0 2 5");
+
+  // A rewind sends the first records again, and only those.
+  await router.ctl("disable", "p", "--drain");
+  const reset = "offsets reset p/in --to earliest --yes".split(" ");
+  assertEquals((await router.ctl(...reset)).code, 0);
+  await router.ctl("enable", "p");
+  assertEquals(await send(1, 4), "0 2 5 0 2 5 7");
 });
 
 Deno.test("a dedupe stage loses no key when its router is killed at random points", async () => {

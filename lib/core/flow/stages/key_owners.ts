@@ -16,7 +16,6 @@ import { identityReader, repeatsKeys } from "../../dedupe/record_keys.ts";
 import { readerSuffix } from "../../topology/buffer_stages.ts";
 import type { Origin } from "../acks/ack_tracker.ts";
 import type { Rewound } from "../acks/inbound_batch.ts";
-import { progressName } from "../admission/progress_name.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 
 type IdentityOf = ReturnType<typeof identityReader>;
@@ -26,8 +25,8 @@ export class KeyOwners {
   readonly #identityOf: IdentityOf;
   /** Defined if a buffer can give different records the same idempotency key. */
   readonly #lastingOf: IdentityOf | undefined;
-  /** The names under which the sources of such a buffer have their offsets. */
-  readonly #progressNames: readonly string[];
+  /** The names of the sources of such a buffer. */
+  readonly #sourceNames: readonly string[];
   readonly #limits: KeyLimits;
   /** The latest reset of these sources, or 0. */
   #epoch = 0;
@@ -47,18 +46,15 @@ export class KeyOwners {
     this.#lastingOf = buffered.length > 0
       ? identityReader(pipeline, true)
       : undefined;
-    this.#progressNames = buffered.flatMap(({ selector: { serviceName } }) => [
-      serviceName,
-      progressName(serviceName, pipeline.id),
-    ]);
+    this.#sourceNames = buffered.map(({ selector }) => selector.serviceName);
     this.#limits = limits;
   }
 
   /** Call it for each batch. */
   lookForReset(): void {
-    const { offsets } = this.#run.context.ports;
-    const epochs = this.#progressNames.map((name) =>
-      offsets.latestEpoch?.(name) ?? 0
+    const { pipeline, context: { ports: { keys } } } = this.#run;
+    const epochs = this.#sourceNames.map((name) =>
+      keys?.latestEpoch?.(pipeline.id, name) ?? 0
     );
     const epoch = Math.max(0, ...epochs);
     if (epoch === this.#epoch) return;

@@ -9,14 +9,17 @@ import { type Clock, systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
 import { dedupeStagesIn } from "../../../core/cluster/state/pipeline_outline.ts";
-import type { PipelinesView } from "../../../core/cluster/state/pipelines.ts";
+import type { State } from "../../../core/cluster/state/state.ts";
 import { keyClock } from "../../../core/dedupe/key_clock.ts";
 import { KeyFile } from "../../../core/dedupe/key_file.ts";
 import type { KeyLimits, KeyTable } from "../../../core/dedupe/key_table.ts";
+import { progressName } from "../../../core/flow/admission/progress_name.ts";
 import type { KeyPort } from "../../../core/flow/ports.ts";
 import { dedupeKeysMax } from "../../../core/limits.ts";
 
 const namePattern = /^[\da-f]{32}\.keys(\.new)?$/;
+
+type KeyState = Pick<State, "pipelines" | "partitionHolds">;
 
 export class DedupeFiles implements KeyPort {
   readonly clock: Clock = keyClock(systemClock);
@@ -25,7 +28,7 @@ export class DedupeFiles implements KeyPort {
     | ((stage: GetKeysRequest, table: KeyTable, added: number) => void)
     | undefined;
   readonly #folder: string;
-  readonly #state: { readonly pipelines: PipelinesView };
+  readonly #state: KeyState;
   readonly #routers: () => number;
   /** By name. A file is opened when its stage gets the first record, or when routers exchange keys. */
   readonly #files: Map<string, KeyFile | undefined> = new Map();
@@ -33,7 +36,7 @@ export class DedupeFiles implements KeyPort {
   /** `routers` returns the number of members. */
   constructor(
     dataDir: string,
-    state: { readonly pipelines: PipelinesView },
+    state: KeyState,
     routers: () => number,
   ) {
     this.#routers = routers;
@@ -57,6 +60,12 @@ export class DedupeFiles implements KeyPort {
     file.table.limits = limits;
     this.#files.set(name, file);
     return file;
+  }
+
+  latestEpoch(pipelineId: string, sourceName: string): number {
+    return [sourceName, progressName(sourceName, pipelineId)]
+      .flatMap((name) => this.#state.partitionHolds.list(name))
+      .reduce((latest, { epoch }) => Math.max(latest, epoch), 0);
   }
 
   get isEmpty(): boolean {

@@ -49,7 +49,7 @@ Deno.test("after a reset of a buffered producer, each key passes once more", () 
   let epoch = 0;
   const owners = new KeyOwners({
     pipeline: { id: "p", sources: [shop, sources[1]] },
-    context: { ports: { offsets: { latestEpoch: () => epoch } } },
+    context: { ports: { keys: { latestEpoch: () => epoch } } },
   }, { withinMs: 1_000, keysMax: 10 });
   const digest = { a: 1, b: 2, c: 3, d: 4 };
   const owner = owners.lastingOf(origin(1, 7));
