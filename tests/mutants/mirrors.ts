@@ -6,7 +6,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "integration/mirror/new_names",
   edits: [{
     file: "lib/connectors/shared/mirror/name_guard.ts",
-    from: "if (!held && !rename) return undefined;",
+    from: "if (!held && !newName) return undefined;",
     to: "if (!held) return undefined;",
   }],
 }, {
@@ -34,20 +34,36 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "it",
   }],
 }, {
-  name: "a table that was renamed in a gap passes a mirror's mask",
+  name: "an added column passes a mirror's mask",
+  job: "lib/connectors/shared/mirror/migrations/new_names",
+  edits: [{
+    file: "lib/connectors/shared/mirror/migrations/new_names.ts",
+    from: "added.length > 0",
+    to: "false",
+  }],
+}, {
+  name: "a new table passes a mirror's mask",
+  job: "integration/mirror/new_names",
+  edits: [{
+    file: "lib/router/hosting/stages/mirror_copies.ts",
+    from: "indirectMirrors: mirrors,",
+    to: "",
+  }],
+}, {
+  name: "a new table with the name of a first one passes a mirror's mask",
   job: "integration/mirror/new_names",
   edits: [{
     file: "lib/connectors/shared/mirror/name_guard.ts",
-    from: "gone.length === 0",
-    to: "true",
+    from: "await this.#descriptions.wasHeld(table)",
+    to: "false",
   }],
 }, {
-  name: "a table with renames: copy passes a mirror's mask",
-  job: "integration/mirror/new_names",
+  name: "a table that is new at an upgrade counts as a mirror's first",
+  job: "lib/connectors/shared/mirror/backfill/sent_tables",
   edits: [{
-    file: "lib/connectors/shared/mirror/backfill/mirror_read.ts",
-    from: "await this.#sent.noteRenames(tables);",
-    to: "",
+    file: "lib/connectors/shared/mirror/backfill/sent_tables.ts",
+    from: "stored ?? text",
+    to: "text",
   }],
 }, {
   name: "kept changes have values under a new name",

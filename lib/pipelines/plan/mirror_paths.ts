@@ -79,11 +79,16 @@ export function isDirect(path: MirrorPath["path"]): boolean {
   ).length <= 2;
 }
 
+/** The ids of this source's mirrors that have a stage before them which can change the rows. */
+export function indirectMirrors(plan: Plan, sourceId: string): string[] {
+  return pathsOf(plan)
+    .filter(({ path }) => path.at(-1)!.id === sourceId && !isDirect(path))
+    .map(({ mirror }) => mirror.id);
+}
+
 /** True if a stage between this source and a mirror can change the rows. */
 export function needsWholeRows(plan: Plan, sourceId: string): boolean {
-  return pathsOf(plan).some(({ path }) =>
-    path.at(-1)!.id === sourceId && !isDirect(path)
-  );
+  return indirectMirrors(plan, sourceId).length > 0;
 }
 
 /** True if a function, a service or a condition can look at the payloads of this source. Connectors know `unchanged`. */

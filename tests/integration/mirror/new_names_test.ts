@@ -1,8 +1,8 @@
-/** Goal: a rename lets no value pass a mirror's function. Method: real servers, `once`, and a router that is killed. */
+/** Goal: a new name lets no value pass a mirror's function. Method: real servers, `once`, and a router that is killed. */
 import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
 import { inflateRawSync } from "node:zlib";
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -13,9 +13,11 @@ import {
 import { until } from "../../fixtures/time/until.ts";
 import { testTwoMirrors } from "../mysql/two_mirrors.ts";
 
+/** It keeps hiding the addresses under their first name. */
 function mask(table: string, column: string): string {
   return `export default (record) => {
     const { table, after } = record.json;
+    if (table.endsWith(".customers") && after?.email) after.email = "hidden";
     if (table.endsWith(".${table}") && after?.${column}) after.${column} = "hidden";
     return record;
   }`;
@@ -104,7 +106,13 @@ testOrSkip(postgresMissing, "once waits at a new name", async (t) => {
   const afterGap = { on_gap: "continue" };
   const reuse = `${rename}; alter table customers add email text`;
   const replace = "alter table customers drop email, add contact text";
+  const addColumn =
+    "alter table customers add contact text; update customers set contact = email";
+  const addTable =
+    "create table clients (like customers including all); insert into clients table customers";
   const cases = [
+    [{}, addColumn, "customers", "contact"],
+    [{}, addTable, "clients", "email"],
     [{}, rename, "customers", "contact"],
     [{}, renameTable, "clients", "email"],
     [{}, reuse, "customers", "contact"],
@@ -170,9 +178,31 @@ testOrSkip(postgresMissing, "once waits at a new name", async (t) => {
     shop.assertHidden();
   });
 
-  await t.step("an added column or table does not wait", async () => {
+  await t.step("a new table waits under the name of a first one", async () => {
     using shop = new Shop(server);
     await shop.begin();
+    await shop.alter("alter table orders rename to sales");
+    await shop.confirm(await shop.load(78));
+    await shop.load(0);
+    await shop.alter(addTable.replaceAll("clients", "orders"));
+    assertMatch(await shop.load(78), /shop.orders.*the table is new/);
+    shop.assertHidden();
+  });
+
+  await t.step("a table that goes again leaves no wait", async () => {
+    using shop = new Shop(server);
+    await shop.begin();
+    await shop.alter(addTable);
+    await shop.load(78);
+    await shop.alter("drop table clients; alter table customers drop email");
+    await shop.load(0);
+    shop.assertHidden();
+  });
+
+  await t.step("without a function, nothing waits", async () => {
+    using shop = new Shop(server);
+    await shop.begin();
+    shop.hide();
     await shop.alter(
       `alter table customers add age int default 30;
       create table notes (id int primary key); insert into notes values (5)`,
@@ -255,4 +285,36 @@ testTwoMirrors("a router waits at a new name", async (mirrors) => {
     await stored("contact").catch(String) === `${rows} ${rows}`
   );
   await mirrors.verify();
+
+  await source.client(
+    `create table clients like customers; insert into clients select * from customers;
+    alter table customers add mail text; update customers set mail = contact`,
+  );
+  await passed(4);
+  await until(async () => {
+    const status = await mirrors.status();
+    return /clients +left out .*the table is new/.test(status) &&
+      /customers +left out .*"mail" is new/.test(status);
+  });
+  const copy = "select name from sqlite_schema where name = 'shop_clients'";
+  assertEquals(`${sqlite.values(copy)}`, "");
+  assertEquals(await stored("contact"), `${rows} ${rows}`);
+  await assertRejects(() => stored("mail"));
+  await assertRejects(() => sql`table shop.clients`);
+  const hideAll = `export default (record) => {
+    const { after } = record.json;
+    for (const name of ["contact", "mail"]) if (after?.[name]) after[name] = "hidden";
+    return record;
+  }`;
+  await router.apply(mirrors.pipeline({}, hideAll));
+  await router.ctl("recopy", "shop", "shop.clients", "shop.customers");
+  await until(async () =>
+    await stored("mail").catch(String) === `${rows} ${rows}` &&
+    !(await mirrors.status()).includes("left out")
+  );
+  await mirrors.verify();
+  assertEquals(
+    `${sqlite.values("select id, contact from shop_clients")}`,
+    rows,
+  );
 });

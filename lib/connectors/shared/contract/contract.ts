@@ -130,8 +130,8 @@ export interface MirrorFeed {
   recopy(wanted: Recopy): Promise<readonly string[]>;
   /** False if a stage on the way can change the rows. */
   isDirect(): Promise<boolean>;
-  /** The tables that the mirror knows, and that its source no longer sends under their names. Empty if it is direct. */
-  goneTables?(): Promise<readonly string[]>;
+  /** The tables that the source had when the mirror began, each as `schema.table`. Undefined until it has listed them. */
+  firstTables?(): Promise<readonly string[] | undefined>;
   typeRules(): Promise<ReadonlyMap<string, TypeRule>>;
 }
 

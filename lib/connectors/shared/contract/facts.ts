@@ -43,6 +43,8 @@ export interface SinksBehind {
   readonly needCommits: boolean;
   /** True if a function, a service or a condition can look at the rows. */
   readonly needWholeRows?: boolean;
+  /** The ids of the mirrors that have a stage before them which can change the rows. */
+  readonly indirectMirrors?: readonly string[];
   /** True if the source should send blocks. */
   readonly takeBlocks?: boolean;
   /** True if each stage right behind the source `writesText`. */

@@ -1,6 +1,7 @@
 /**
- * A function finds values by their names, so it no longer masks them after a rename. The guard lets such a table
- * wait until an operator confirms its new names.
+ * A function finds values by their names, so it does not mask them under a new name. Each name that the mirror does
+ * not have is new, because an added column or table can be filled from a masked one. The guard lets such a table
+ * wait until an operator confirms its names.
  *
  *   the notice of customers has (id, contact), and its description (id, email)    the table waits, with a new `hold`
  *   a retry, a restart, a gap, an edit                                            the wait keeps its hold
@@ -17,9 +18,8 @@ import { digest } from "../contract/digest.ts";
 import { nameKey } from "../placeholders/table_patterns.ts";
 import type { StoredWait } from "./copy_report.ts";
 import { type Descriptions, idOf } from "./migrations/descriptions.ts";
-import { renameIn } from "./migrations/new_names.ts";
+import { newNameIn } from "./migrations/new_names.ts";
 import { descriptionOf } from "./migrations/steps.ts";
-import { listed } from "./name_list.ts";
 import type { MirrorSession } from "./session.ts";
 import { TableWait } from "./stops.ts";
 
@@ -37,7 +37,8 @@ export class NameWait extends TableWait {
 export class NameGuard {
   readonly #session: MirrorSession;
   readonly #descriptions: Descriptions;
-  #goneTables: Promise<readonly string[]> | undefined;
+  #firstTables: Promise<readonly string[] | undefined> | undefined;
+  #isDirect: Promise<boolean> | undefined;
   #hasWaits = false;
 
   constructor(session: MirrorSession, descriptions: Descriptions) {
@@ -45,9 +46,9 @@ export class NameGuard {
     this.#descriptions = descriptions;
   }
 
-  /** The new tables of one batch share an answer of the router. */
+  /** The new tables of one batch share the answers of the router. */
   beginBatch(): void {
-    this.#goneTables = undefined;
+    this.#firstTables = this.#isDirect = undefined;
   }
 
   /** Returns the error to throw if the table of this notice must wait. */
@@ -57,21 +58,23 @@ export class NameGuard {
   ): Promise<NameWait | undefined> {
     const { waits, stage } = this.#session;
     const held = waits.heldAs(table);
-    const rename = await this.#renameOf(table, notice);
-    if (!held && !rename) return undefined;
-    if (!held && await stage.feed?.isDirect() !== false) return undefined;
+    const newName = await this.#newNameOf(table, notice);
+    if (!held && !newName) return undefined;
+    if (!held && await (this.#isDirect ??= stage.feed?.isDirect()) !== false) {
+      return undefined;
+    }
     const names = digest([nameKey(table), ...table.columns.map(([it]) => it)])
       .slice(0, 16);
     const isSame = held?.hold?.startsWith(names) === true;
     if (isSame && await this.#isConfirmed(held)) return undefined;
-    const cause = rename ?? "the table or one of its columns has a new name";
+    const cause = newName ?? "the table or one of its columns has a new name";
     const command = `conveyor recopy ${shellWord(stage.pipelineId)} ${
       shellWord(`${table.schema}.${table.name}`)
     }`;
     return new NameWait(
       table,
-      `${cause}. A function or a service that looks for the old name would let the values pass. ` +
-        `Update it first. Then, to confirm the name and copy the table, run: ${command}`,
+      `${cause}. A function or a service that does not know this name would let the values pass. ` +
+        `Update it first, if it must hide them. Then, to confirm the name and copy the table, run: ${command}`,
       isSame ? held.hold! : `${names}/${crypto.randomUUID()}`,
     );
   }
@@ -94,7 +97,7 @@ export class NameGuard {
   }
 
   /** A table has no identity that outlives a gap, or with `renames: copy`. Then only its name is left. */
-  async #renameOf(
+  async #newNameOf(
     table: SourceTable,
     notice: TableNotice,
   ): Promise<string | undefined> {
@@ -102,11 +105,16 @@ export class NameGuard {
     const last = own ?? await this.#descriptions.lastHolderOf(table);
     if (last) {
       const hasIds = own !== undefined && table.id !== undefined;
-      return renameIn(last.description, descriptionOf(table, notice), hasIds);
+      return newNameIn(last.description, descriptionOf(table, notice), hasIds);
     }
-    this.#goneTables ??= this.#session.stage.feed?.goneTables?.();
-    const gone = await this.#goneTables ?? [];
-    if (gone.length === 0) return undefined;
-    return `the table may be ${listed(gone)} under a new name`;
+    return await this.#isFirst(table) ? undefined : "the table is new";
+  }
+
+  /** True for a table that the source had when the mirror began. A later table can take the name of such a table. */
+  async #isFirst(table: TableName): Promise<boolean> {
+    if (await this.#descriptions.wasHeld(table)) return false;
+    this.#firstTables ??= this.#session.stage.feed?.firstTables?.();
+    const first = await this.#firstTables;
+    return first?.includes(`${table.schema}.${table.name}`) ?? true;
   }
 }

@@ -206,19 +206,11 @@ export function unfollowedOf(
 /** The tables whose copies get no changes any more. An operator ends the reminder with `exclude`. */
 export function unfollowedIn(
   note: string | undefined,
-  source: CompiledStage,
-): string[] {
-  return withoutExcluded(JSON.parse(note ?? "[]"), source);
-}
-
-/** Each table is `schema.table`. */
-export function withoutExcluded(
-  tables: readonly string[],
   { selector: { hosted } }: CompiledStage,
 ): string[] {
   const options = hosted?.kind === "connector" ? hosted.options : "{}";
   const isExcluded = matcherOf(JSON.parse(options).exclude);
-  return tables.filter((table) => {
+  return (JSON.parse(note ?? "[]") as string[]).filter((table) => {
     const [schema, ...name] = table.split(".");
     return !isExcluded(schema!, name.join("."));
   });

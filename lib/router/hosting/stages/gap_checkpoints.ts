@@ -108,17 +108,6 @@ export function notesNamed(state: GapState, name: string): NoteEntry[] {
     .filter((entry) => "note" in entry);
 }
 
-/** The texts of a stage whose names begin with `prefix`. */
-export function notesFrom(
-  state: GapState,
-  stage: StageName,
-  prefix: string,
-): string[] {
-  return state.checkpoints.under(noteKey(stage, prefix).slice(0, -"/".length))
-    .map((checkpoint) => gapEntryIn(state, checkpoint))
-    .flatMap((entry) => entry && "note" in entry ? entry.note : []);
-}
-
 export function noteKey(stage: StageName, name: string): string {
   return gapKey(stage, name === "note" ? name : `note-${name}`);
 }

@@ -8,16 +8,17 @@ import type {
 } from "../../../connectors/shared/contract/contract.ts";
 import type { SinksBehind } from "../../../connectors/shared/contract/facts.ts";
 import { saveFloor } from "../../../connectors/shared/mirror/backfill/floor.ts";
+import { firstTables } from "../../../connectors/shared/mirror/backfill/sent_tables.ts";
 import { mirrorFeeds } from "../../../pipelines/plan/hosted_stages.ts";
 import {
   feedsOnlyText,
   sendsBlocks,
 } from "../../../pipelines/plan/block_paths.ts";
 import {
+  indirectMirrors,
   isDirect,
   mirrorSource,
   mirrorStages,
-  needsWholeRows,
   pathsOf,
   readsPayloads,
   sinksBehind,
@@ -26,8 +27,7 @@ import type { Plan } from "../../../pipelines/plan/plan.ts";
 import { resetSuffix } from "../../../pipelines/plan/checks/rewind_checks.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import { placedStep } from "../placement/placed_step.ts";
-import { withoutExcluded } from "./copy_reports.ts";
-import { confirmNames, goneTables } from "./mirror_names.ts";
+import { confirmNames } from "./mirror_names.ts";
 import { typeRules } from "./type_rules.ts";
 import type { GapState } from "./gap_checkpoints.ts";
 import type { OpenGaps } from "./open_gaps.ts";
@@ -60,10 +60,9 @@ export async function recopy(
 /** The source of a sink, in the present version of its pipeline. */
 export function feedOf(
   host: ConnectorHost,
-  state: GapState,
+  { pipelines }: GapState,
   { pipelineId, stageId }: StageName,
 ): Required<MirrorFeed> {
-  const { pipelines } = state;
   const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
   const { path = [] } = pathsOf(plan, ({ id }) => id === stageId)[0] ?? {};
   const source = mirrorFeeds(plan).find((it) =>
@@ -76,12 +75,8 @@ export function feedOf(
       return await placedStep(host, plan, source, "recopy", wanted);
     },
     isDirect: () => Promise.resolve(isDirect(path)),
-    goneTables: async () => {
-      if (!source || isDirect(path)) return [];
-      const mirror = { pipelineId, stageId };
-      const gone = await goneTables(host, state, source, mirror);
-      return withoutExcluded(gone, path.at(-1)!);
-    },
+    firstTables: async () =>
+      source && await firstTables(host.memoryOf(source), stageId),
     typeRules: () => Promise.resolve(typeRules(plan, stageId)),
   };
 }
@@ -97,14 +92,15 @@ export function storedSinksBehind(
   const replaceRows = plan.stages.some(({ facts: { table } }) =>
     table?.isReplaced && !table.isNew
   );
+  const mirrors = indirectMirrors(plan, stageId);
   return {
     ...sinksBehind(plan, stageId),
     takeBlocks,
     writeText: feedsOnlyText(plan, stageId),
     replaceRows,
     resetSuffix: resetSuffix(plan),
-    needWholeRows: needsWholeRows(plan, stageId) ||
-      readsPayloads(plan, stageId),
+    indirectMirrors: mirrors,
+    needWholeRows: mirrors.length > 0 || readsPayloads(plan, stageId),
   };
 }
 

@@ -276,7 +276,7 @@ export class RemoteDriver implements Tenant {
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
-      goneTables: () => host.feedOf!(stage).goneTables(),
+      firstTables: () => host.feedOf!(stage).firstTables(),
       typeRules: () => host.feedOf!(stage).typeRules(),
       sinksBehind: () => host.sinksBehind!(stage),
       keyOrigins: () => host.keyOrigins!(stage),

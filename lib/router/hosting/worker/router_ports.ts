@@ -51,7 +51,7 @@ export function contextOf(router: Router, setup: DriverSetup): StageContext {
     feed: {
       recopy: (wanted) => router.call("recopyFeed", wanted),
       isDirect: () => router.call("isFeedDirect", undefined),
-      goneTables: () => router.call("goneTables", undefined),
+      firstTables: () => router.call("firstTables", undefined),
       typeRules: () => router.call("typeRules", undefined),
     },
     types: new StageTypes(stageId, log, memory),

@@ -279,7 +279,7 @@ export interface RouterCalls {
   /** As in `MirrorFeed`. */
   recopyFeed(wanted: Recopy): Promise<readonly string[]>;
   isFeedDirect(): Promise<boolean>;
-  goneTables(): Promise<readonly string[]>;
+  firstTables(): Promise<readonly string[] | undefined>;
   typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;
   keyOrigins(): KeyOrigins | undefined;

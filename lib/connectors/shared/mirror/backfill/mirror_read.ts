@@ -66,7 +66,7 @@ export abstract class MirrorRead<F extends Forms> {
     this.records = new CopyRecords(stage);
     this.commits = new Commits(stage);
     this.marks = new ChangeMarks(this.commits);
-    this.#sent = new SentTables(stage.log, stage.memory);
+    this.#sent = new SentTables(stage);
   }
 
   /** Waits for the stream, and yields its gaps and at most one batch of changes. It stops at a barrier. */
@@ -134,7 +134,6 @@ export abstract class MirrorRead<F extends Forms> {
     const tables = [...marks.tables.values()], states = marks.states.splice(0);
     const place = commits.sending(this.placeAt(marks.position));
     marks.tables.clear();
-    await this.#sent.noteRenames(tables);
     await this.announce(tables, states[0]!.state, place);
     yield* this.#taken();
     const cursorAfter = (i: number): string =>

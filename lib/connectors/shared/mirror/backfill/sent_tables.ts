@@ -1,29 +1,51 @@
-/** Notes each table that a source no longer sends, because its copy then looks current and is not. */
-import type { Log } from "../../../../base/log.ts";
-import type { StageMemory, TableName } from "../../contract/contract.ts";
+/**
+ * Notes each table that a source no longer sends, because its copy then looks current and is not. It also notes the
+ * first tables of each mirror behind a function. Any later table has a name that the function may not know.
+ */
+import type {
+  StageContext,
+  StageMemory,
+  TableName,
+} from "../../contract/contract.ts";
+import { digest } from "../../contract/digest.ts";
 import { unfollowedName } from "../copy_report.ts";
 import type { CopyProgress } from "./progress.ts";
-import type { CopiedTable } from "./records.ts";
 
 /** Copies that the status names because their source no longer sends them. It forgets the oldest. */
 const unfollowedTablesMax = 20;
 
 /** The name of the text in the memory of the stage. */
-export const sentName = "sent";
+const sentName = "sent";
 
 /** The stored form: `schema.table` by id. Later versions must read it. */
-export type SentNames = Readonly<Record<string, string>>;
+type Names = Readonly<Record<string, string>>;
+
+/** The text with this name has the first tables of a mirror, as a list of `schema.table`. Later versions must read it. */
+function firstName(mirrorId: string): string {
+  return `first-${digest([mirrorId]).slice(0, 16)}`;
+}
+
+/** `memory` is that of the source. Undefined until the source has listed its tables. */
+export async function firstTables(
+  memory: StageMemory,
+  mirrorId: string,
+): Promise<string[] | undefined> {
+  // The source stores the first tables before it adds a later one to this text.
+  const sent = await memory.load(sentName);
+  const first = await memory.load(firstName(mirrorId)) ?? sent;
+  return first === undefined ? undefined : Object.values(JSON.parse(first));
+}
+
+type Stage = Pick<StageContext, "log" | "memory" | "sinksBehind">;
 
 export class SentTables {
-  readonly #log: Log;
-  readonly #memory: StageMemory | undefined;
-  #names: SentNames | undefined;
+  readonly #stage: Stage;
+  #text: string | undefined;
   #followed: CopyProgress["tables"] | undefined;
 
   /** Without a memory, a table that goes between two reads is not noticed. */
-  constructor(log: Log, memory: StageMemory | undefined) {
-    this.#log = log;
-    this.#memory = memory;
+  constructor(stage: Stage) {
+    this.#stage = stage;
   }
 
   /** `found` lacks the tables that are being altered. */
@@ -32,9 +54,10 @@ export class SentTables {
     found: readonly (TableName & { readonly id: number })[],
   ): Promise<void> {
     if (tables === this.#followed) return;
-    const stored = await this.#stored();
-    const before = Object.entries(stored);
-    const now: SentNames = Object.fromEntries([
+    const { log, memory } = this.#stage;
+    const stored = this.#text ?? await memory?.load(sentName);
+    const before = Object.entries(JSON.parse(stored ?? "{}") as Names);
+    const now: Names = Object.fromEntries([
       ...before.filter(([id]) => id in tables),
       ...found.map(({ id, schema, name }) => [id, `${schema}.${name}`]),
     ]);
@@ -43,44 +66,33 @@ export class SentTables {
       id in now || taken.has(table) ? [] : table
     );
     for (const table of left) {
-      this.#log.warn(
+      log.warn(
         "Table was dropped or has left the mirror: its copy keeps the old rows",
         { table },
       );
     }
-    if (text !== JSON.stringify(stored)) {
+    await this.#noteFirst(JSON.parse(stored ?? text));
+    if (text !== stored) {
       await this.#noteUnfollowed(left, taken);
-      await this.#memory?.save(sentName, text);
+      await memory?.save(sentName, text);
     }
-    this.#names = now;
+    this.#text = text;
     this.#followed = tables;
   }
 
-  /** A change can have a new name of its table before `follow` gets it. A mirror then must find the old name gone. */
-  async noteRenames(tables: readonly CopiedTable[]): Promise<void> {
-    const stored = await this.#stored();
-    const renamed = tables.filter(({ id, name }) =>
-      (stored[id] ?? name) !== name
-    );
-    if (renamed.length === 0) return;
-    const now = {
-      ...stored,
-      ...Object.fromEntries(renamed.map(({ id, name }) => [id, name])),
-    };
-    await this.#memory?.save(sentName, JSON.stringify(now));
-    this.#names = now;
-    this.#followed = undefined;
-  }
-
-  async #stored(): Promise<SentNames> {
-    this.#names ??= JSON.parse(await this.#memory?.load(sentName) ?? "{}");
-    return this.#names!;
+  async #noteFirst(names: Names): Promise<void> {
+    const { memory, sinksBehind } = this.#stage;
+    for (const id of (await sinksBehind?.())?.indirectMirrors ?? []) {
+      if (await memory?.load(firstName(id)) !== undefined) continue;
+      await memory?.save(firstName(id), JSON.stringify(Object.values(names)));
+    }
   }
 
   async #noteUnfollowed(left: string[], sent: Set<string>): Promise<void> {
-    const stored = await this.#memory?.load(unfollowedName) ?? "[]";
+    const { memory } = this.#stage;
+    const stored = await memory?.load(unfollowedName) ?? "[]";
     const names = new Set([...JSON.parse(stored), ...left]).difference(sent);
     const text = JSON.stringify([...names].slice(-unfollowedTablesMax));
-    if (text !== stored) await this.#memory?.save(unfollowedName, text);
+    if (text !== stored) await memory?.save(unfollowedName, text);
   }
 }

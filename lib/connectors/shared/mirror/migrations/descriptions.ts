@@ -111,6 +111,11 @@ export class Descriptions {
       : undefined;
   }
 
+  /** True if any table has ever had this name. */
+  async wasHeld(table: TableName): Promise<boolean> {
+    return await this.#load<string>(holderName(table)) !== undefined;
+  }
+
   hold(table: SourceTable): Promise<void> {
     return this.#save(holderName(table), idOf(table));
   }

@@ -86,10 +86,7 @@ export class Migrator {
       if (stored) await this.#awaitCopy(changes);
       await descriptions.hold(table);
     }
-    // The value of a new column has not passed the functions.
     const needsCopy = plan.needsCopy ||
-      steps.some(({ kind }) => kind === "add column") &&
-        await this.#session.stage.feed?.isDirect() === false ||
       steps.length > 0 && await this.#isAhead(changes);
     const open = steps.length > 0 || holder || needsCopy
       ? { table, notice, steps, needsCopy, displaced: holder?.id }

@@ -1,13 +1,13 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Finds out whether values that a mirror knows may now come under another name.
+ * Finds a name in the description of a table that its earlier description lacks, or had for other values.
  *
- * With the columns (id, email) before:
+ * With the columns (id, email, note) before:
  *
- *   (id, contact)           a rename, or a drop and an add, which can move the values too
- *   (id, contact, email)    a rename if `contact` has the identity of `email`, or if there are no identities
- *   (id, email, phone)      no rename: the old values have their names
- *   (id)                    no rename
+ *   (id, contact, note)         `contact` is new
+ *   (id, email, note, phone)    `phone` is new
+ *   (id, note, email)           the two have swapped their names, as their identities or their places show
+ *   (id, note)                  no name is new
  */
 import { quote } from "../../../../base/errors.ts";
 import { nameKey } from "../../placeholders/table_patterns.ts";
@@ -17,7 +17,7 @@ import type { Description } from "./steps.ts";
 type Names = Pick<Description, "schema" | "name" | "columns">;
 
 /** Returns a clause that names the change. `hasIds` is true if the ids of both descriptions are comparable. */
-export function renameIn(
+export function newNameIn(
   before: Names,
   now: Names,
   hasIds: boolean,
@@ -37,9 +37,10 @@ export function renameIn(
   const old = before.columns.map(({ column }) => column[0]);
   const names = now.columns.map(({ column }) => column[0]);
   const added = names.filter((name) => !old.includes(name));
-  const gone = old.filter((name) => !names.includes(name));
-  if (added.length > 0 && gone.length > 0) {
-    return `${listed(added)} may be a new name of ${listed(gone)}`;
+  if (added.length > 0) {
+    return added.length === 1
+      ? `the column ${quote(added[0]!)} is new`
+      : `the columns ${listed(added)} are new`;
   }
   if (hasIds) return undefined;
   // A renamed column keeps its place.

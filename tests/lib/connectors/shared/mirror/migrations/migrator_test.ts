@@ -143,15 +143,9 @@ Deno.test("Migrator commits before the steps, repeats only the last one, and ski
   );
 });
 
-Deno.test("Migrator asks for a copy if the target wants one, or a function must see a new column", async () => {
+Deno.test("Migrator asks for a copy if the target wants one", async () => {
   await using trial = new Trial();
-  await trial.write(trial.notice("1", "a", "id"));
-  trial.isDirect = false;
-  assertEquals(
-    await trial.write(trial.notice("1", "a", "id x")),
-    "add column a, ask a, fit a, commit",
-  );
-  trial.isDirect = true;
+  await trial.write(trial.notice("1", "a", "id x"));
   trial.answers.set("rename column a", "copy");
   assertEquals(
     await trial.write(trial.notice("1", "a", "id y")),

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { renameIn } from "../../../../../../lib/connectors/shared/mirror/migrations/new_names.ts";
+import { newNameIn } from "../../../../../../lib/connectors/shared/mirror/migrations/new_names.ts";
 
 /** Each word is a column, whose place is its id. `-` is a dropped column. */
 function table(words: string, name = "t") {
@@ -9,24 +9,26 @@ function table(words: string, name = "t") {
   return { schema: "s", name, columns };
 }
 
-Deno.test("renameIn finds each name that old values may have got", () => {
+Deno.test("newNameIn finds each name that old values may have got", () => {
   const renamed = 'the column "a" was renamed to';
+  const added = 'the column "c" is new';
   const cases = [
     ["id a b", undefined, undefined],
-    ["id a b c", undefined, undefined],
     ["id - b", undefined, undefined],
-    ["id c b", `${renamed} "c"`, "c may be a new name of a"],
-    ["id - b c", "c may be a new name of a", "c may be a new name of a"],
+    ["id a b c", added, added],
+    ["id a b c d", "the columns c, d are new", "the columns c, d are new"],
+    ["id c b", `${renamed} "c"`, added],
+    ["id - b c", added, added],
     ["id b a", `${renamed} "b"`, '"b" may be a new name of "a"'],
-    ["id c b a", `${renamed} "c"`, '"c" may be a new name of "a"'],
+    ["id c b a", `${renamed} "c"`, added],
   ] as const;
   const before = table("id a b");
   for (const [words, withIds, withoutIds] of cases) {
-    assertEquals(renameIn(before, table(words), true), withIds);
-    assertEquals(renameIn(before, table(words), false), withoutIds);
+    assertEquals(newNameIn(before, table(words), true), withIds);
+    assertEquals(newNameIn(before, table(words), false), withoutIds);
   }
   assertEquals(
-    renameIn(before, table("id a b", "u"), true),
+    newNameIn(before, table("id a b", "u"), true),
     'the table "s.t" was renamed to "s.u"',
   );
 });
