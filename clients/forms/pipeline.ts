@@ -349,7 +349,7 @@ export type PipelineConnector = {
     unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** Under `once`: `false` adds to a target with data. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
-    /** Settings of the queries: `{ insert_quorum: 2 }`. */
+    /** Settings of the queries: `{ insert_quorum: 2 }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     settings?: { [name: string]: string | number | boolean } | undefined;
   } | undefined;
   /** Stores documents in Elasticsearch or OpenSearch. */
@@ -917,7 +917,7 @@ export type PipelineConnector = {
         key?: string | undefined;
       } | undefined;
     } | undefined;
-    /** What the broker gets with each token, such as `logicalCluster`. */
+    /** What the broker gets with each token, such as `logicalCluster`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     oauth_extensions?: { [name: string]: string } | undefined;
     /** Logs in to Amazon MSK with keys or a role. */
     msk_iam?: {
@@ -1077,7 +1077,7 @@ export type PipelineConnector = {
         key?: string | undefined;
       } | undefined;
     } | undefined;
-    /** What the broker gets with each token, such as `logicalCluster`. */
+    /** What the broker gets with each token, such as `logicalCluster`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     oauth_extensions?: { [name: string]: string } | undefined;
     /** Logs in to Amazon MSK with keys or a role. */
     msk_iam?: {

@@ -29,6 +29,22 @@ export const secretMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "secrets: copy prints the settings of ClickHouse",
+  job: "lib/cli/commands/copy/hidden_secrets",
+  edits: [{
+    file: "lib/connectors/clickhouse/definition.ts",
+    from: "settings: secret(",
+    to: "settings: (",
+  }],
+}, {
+  name: "secrets: copy prints the extensions of Kafka's login",
+  job: "lib/cli/commands/copy/hidden_secrets",
+  edits: [{
+    file: "lib/connectors/kafka/definition.ts",
+    from: "oauth_extensions: secret(",
+    to: "oauth_extensions: (",
+  }],
+}, {
   name: "secrets: a viewer reads the query of a download",
   job: "lib/connectors/secret_marks",
   edits: [{

@@ -24,6 +24,7 @@ import {
   mapping,
   optional,
   parsed,
+  secret,
   text,
   type ValueOf,
 } from "../shared/contract/option.ts";
@@ -74,11 +75,11 @@ const options = group({
     "Under `once`: `false` adds to a [target with data](../once.md#targets-that-have-data).",
     { unset: "refuses a run that would repeat or lack rows" },
   ),
-  settings: optional(
+  settings: secret(optional(
     mapping(setting),
     "Settings of the queries: `{ insert_quorum: 2 }`.",
     { readAs: new Map() },
-  ),
+  )),
 }, (options) => {
   const { mirror, table, columns, id_column, unknown_fields } = options;
   const plain = { columns, id_column, unknown_fields };

@@ -92,10 +92,10 @@ const cluster = {
     { unset: "no login" },
   ),
   oauth: oauthField,
-  oauth_extensions: optional(
+  oauth_extensions: secret(optional(
     mapping(text("must be a text of ASCII", (text) => /^[ -~]+$/.test(text))),
     "What the broker gets with each token, such as `logicalCluster`.",
-  ),
+  )),
   msk_iam: optional(
     group({
       region: required(awsRegion, "The region of the cluster."),

@@ -5,7 +5,7 @@ import type { OptionType } from "../../../lib/connectors/shared/contract/option.
 import { withoutSecrets } from "../../../lib/pipelines/plan/hidden_secrets.ts";
 
 const secretName =
-  /(password|passphrase|secrets?|token|credentials|\.headers|\.parameters|(tls\.|_)key)$/;
+  /(password|passphrase|secrets?|token|credentials|\.headers|\.parameters|\.settings|_extensions|(tls\.|_)key)$/;
 const addressName = /(url|uri|endpoint|servers|nodes|brokers|monitoring)$/;
 
 function unmarkedIn(type: OptionType, path: string): string[] {
@@ -17,7 +17,7 @@ function unmarkedIn(type: OptionType, path: string): string[] {
   }
   const lacksMark = secretName.test(path) ||
     addressName.test(path) && type.address === undefined;
-  return type.kind === "text" && lacksMark ? [path] : [];
+  return ["text", "scalar"].includes(type.kind) && lacksMark ? [path] : [];
 }
 
 Deno.test("each option that is named like a secret or an address has its mark", () => {

@@ -105,6 +105,11 @@ Deno.test("the mark of an address says which parameters are secret", () => {
   ) assertMoved("file", { path });
 });
 
+Deno.test("the settings of ClickHouse and the extensions of Kafka are secrets", () => {
+  assertMoved("clickhouse", { settings: { SQL_key: "s3cret" } }, "sink");
+  assertMoved("kafka", { oauth_extensions: { pool: "s3cret" } }, "sink");
+});
+
 /** Options with "s3cret" in each place that has a mark. */
 function markedIn(type: OptionType, isSecret = false): unknown {
   if (type.kind === "list") return [markedIn(type.item, isSecret)];
