@@ -32,7 +32,7 @@ import { withoutSecrets } from "../../pipelines/plan/hidden_secrets.ts";
 import { checkedPlan } from "../handlers/admin/pipeline_checks.ts";
 import {
   isStageState,
-  type PipelineVersions,
+  type StageStates,
 } from "../handlers/checkpoint/stage_state.ts";
 import type { OwnerToken } from "./owner_token.ts";
 
@@ -41,7 +41,7 @@ export interface OwnerGateParts {
   readonly members: Pick<PeerRuns, "hasSecretDigest">;
   readonly founders: readonly string[];
   readonly host: ConnectorHost;
-  readonly state: PipelineVersions;
+  readonly state: StageStates;
 }
 
 type AnyHandler = (request: unknown, call: CallContext) => unknown;

@@ -3,7 +3,11 @@
  * is this node. One commit installs it together with the new cluster id, so a crash leaves the old
  * state or the recovered one.
  */
-import { checkpointOf, cursorIn } from "../../sdk/cursors/cursor_store.ts";
+import {
+  checkpointOf,
+  cursorIn,
+  isHostedCursor,
+} from "../../sdk/cursors/cursor_store.ts";
 import { cursorNumbers } from "../../sdk/cursors/limits.ts";
 import { recoveredId } from "../../core/cluster/consensus/lineage.ts";
 import type { Member } from "../../core/cluster/consensus/members.ts";
@@ -124,7 +128,12 @@ function skipSequenceNumbers(state: State): void {
     if (!saved) continue;
     const reserved = saved.reserved + lostReadsMax * cursorNumbers;
     const { serviceId, createdAtMs: atMs } = checkpoint;
-    const saveCheckpoint = checkpointOf(serviceId, 0, { ...saved, reserved });
+    const saveCheckpoint = checkpointOf(
+      serviceId,
+      0,
+      { ...saved, reserved },
+      isHostedCursor(checkpoint),
+    );
     state.apply(encodeCommand({ saveCheckpoint }), { atMs });
   }
 }

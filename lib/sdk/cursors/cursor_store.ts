@@ -69,22 +69,33 @@ export function cursorKey(sourceId: string, partition: number): string {
   return partition === 0 ? sourceId : `${sourceId}/${partition}/`;
 }
 
+/** With `isHosted`, the checkpoint says that it belongs to a connector or a function, and not to a service. */
 export function checkpointOf(
   sourceId: string,
   partition: number,
   { cursor, reserved, epoch, rewind }: SavedCursor,
+  isHosted = false,
 ): MessageInit<SaveCheckpointRequest> {
   const json = JSON.stringify({
     cursor,
     reserved: `${reserved}`,
     epoch,
     rewind,
+    ...isHosted && { hosted: true },
   });
   return {
     serviceId: cursorKey(sourceId, partition),
     checkpointId: cursorCheckpointId,
     data: new TextEncoder().encode(json),
   };
+}
+
+/** A stored cursor of a connector can lack this mark. A service can save any bytes, so they are not parsed. */
+export function isHostedCursor(
+  checkpoint: { readonly checkpointId: string; readonly data: Uint8Array },
+): boolean {
+  return checkpoint.checkpointId === cursorCheckpointId &&
+    new TextDecoder().decode(checkpoint.data).endsWith(',"hosted":true}');
 }
 
 /** Reads a checkpoint. Undefined if it holds no cursor. */

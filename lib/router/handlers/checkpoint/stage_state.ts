@@ -6,19 +6,27 @@ import {
 import type { State } from "../../../core/cluster/state/state.ts";
 import { cursorEnding } from "../../../core/net/access/reach.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
+import { isHostedCursor } from "../../../sdk/cursors/cursor_store.ts";
 import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
 
-export type PipelineVersions = Pick<State, "pipelines" | "history">;
+export type StageStates = Pick<State, "pipelines" | "history" | "checkpoints">;
+
+/** The ids of the checkpoints in which a reset keeps cursors. No service reads them. */
+const resetIds = /^conveyor\/(start$|rewind\/)/;
 
 /**
  * `key` is the service id of a checkpoint. The cursor of a connector or a function has `PIPELINE/STAGE`, and outlives
- * its stage. A service can have such an id too, so only a version of the pipeline tells them apart.
+ * its stage. A service can have such an id too, so the cursor has a mark. If a stored cursor lacks that, a version of
+ * the pipeline tells them apart.
  */
 export function isStageState(
-  { pipelines, history }: PipelineVersions,
+  { pipelines, history, checkpoints }: StageStates,
   key: string,
 ): boolean {
   if (key.startsWith(gapKeysPrefix)) return true;
+  const stored = checkpoints.get(key);
+  if (stored && resetIds.test(stored.checkpointId)) return true;
+  if (stored && isHostedCursor(stored)) return true;
   const name = key.replace(cursorEnding, "");
   const [, pipelineId, stageId] = /^(.*)\/(.*)$/s.exec(name) ?? [];
   if (!pipelineId) return false;

@@ -52,7 +52,7 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
         (signal) =>
           replicated.change(
             `save the cursor of source "${sourceId}"`,
-            { saveCheckpoint: checkpointOf(sourceId, partition, saved) },
+            { saveCheckpoint: checkpointOf(sourceId, partition, saved, true) },
             signal,
           ),
       );

@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import {
   checkpointOf,
   cursorIn,
+  isHostedCursor,
 } from "../../../../lib/sdk/cursors/cursor_store.ts";
 import { cursorNumbers } from "../../../../lib/sdk/cursors/limits.ts";
 import { encodeEnvelope } from "../../../../lib/core/cluster/consensus/envelope.ts";
@@ -110,7 +111,7 @@ Deno.test("a recovery skips the numbers that the lost members may have used", as
   const saved = { cursor: "c", reserved: cursorNumbers, epoch: 4 };
   await using store = await survivor(
     await Deno.openKv(":memory:"),
-    command({ saveCheckpoint: checkpointOf("p/in", 2, saved) }),
+    command({ saveCheckpoint: checkpointOf("p/in", 2, saved, true) }),
   );
   await recover(store);
   const { state, replicated, lastIndex } = await remainsOf(store);
@@ -123,6 +124,7 @@ Deno.test("a recovery skips the numbers that the lost members may have used", as
   assertEquals(state.checkpoints.under("").map(cursorIn), [
     { ...saved, reserved: 1_001n * cursorNumbers },
   ]);
+  assert(state.checkpoints.under("").every(isHostedCursor));
 });
 
 Deno.test("a recovered cluster knows the dead letters that the lost members have reported", async () => {

@@ -5,6 +5,13 @@ import { offsetsPerTurn } from "../../../../../lib/router/handlers/checkpoint/so
 import { Loopback } from "../../../../../lib/core/net/rpc/loopback.ts";
 import { CheckpointHandler } from "../../../../../lib/router/handlers/checkpoint/checkpoint_handler.ts";
 import { watermarkIdleMs } from "../../../../../lib/router/handlers/checkpoint/global_watermark.ts";
+import { replicatedCursors } from "../../../../../lib/router/hosting/stages/replicated_cursors.ts";
+import { rewindCheckpoint } from "../../../../../lib/router/hosting/stages/rewind_requests.ts";
+import { startCheckpoint } from "../../../../../lib/router/hosting/stages/start_cursors.ts";
+import {
+  checkpointOf,
+  cursorIn,
+} from "../../../../../lib/sdk/cursors/cursor_store.ts";
 import { codecOf } from "../../../../../proto/codec.ts";
 import { schema } from "../../../../../proto/schema.ts";
 import {
@@ -322,6 +329,30 @@ Deno.test("getCheckpoint() refuses a source the cursor of a connector, also afte
     }
     assert((await get("orders/own")).found);
   }
+});
+
+Deno.test("getCheckpoint() refuses a source the cursors of a connector that no history has", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const handler = new CheckpointHandler(replicated, committedFlow);
+  const { signal } = new AbortController();
+  const get = async (serviceId: string, role = "source") =>
+    await handler.getCheckpoint({ serviceId }, { signal, role });
+  const saved = { cursor: "ada@example.com", reserved: 1n, epoch: 0 };
+  await replicatedCursors(replicated).save("gone/in", 0, saved);
+  const { state } = replicated, reset = { call: "", starts: {} };
+  for (
+    const saveCheckpoint of [
+      startCheckpoint(state, "gone/in", 0, saved.cursor),
+      rewindCheckpoint(state, "gone/in", reset, () => saved),
+      checkpointOf("gone/service", 0, saved),
+    ]
+  ) await replicated.change("save", { saveCheckpoint });
+  for (const key of ["gone/in", "gone/in/0/start/", "gone/in/rewind/"]) {
+    await rejection(get(key), Code.PermissionDenied);
+    assert((await get(key, "operator")).found);
+  }
+  assertEquals(cursorIn(await get("gone/service")), saved);
 });
 
 Deno.test("saveCheckpoint() refuses an oversized checkpoint, and keeps the previous one", async () => {

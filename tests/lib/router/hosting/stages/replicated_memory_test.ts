@@ -90,7 +90,7 @@ Deno.test("ReplicatedMemory stores notes, types and histories in their fixed for
   assertEquals(stored(gapKey(stage, "type-1")), types[0]);
   assertEquals(
     stored("orders/in"),
-    '{"cursor":"written","reserved":"1","epoch":0}',
+    '{"cursor":"written","reserved":"1","epoch":0,"hosted":true}',
   );
   assertEquals(await memoryOf(cluster, 3, "out").load("types"), `[${types}]`);
   assertEquals(await memoryOf(cluster, 3).load("history"), "written");
