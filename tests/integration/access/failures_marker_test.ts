@@ -1,7 +1,8 @@
 /**
  * Goal: no failure shows a value, a key or a secret to a caller without the right to see records. Method: each of
- * them has a marker, and each kind of source, stage, sink and mirror fails with words that quote it. Then each call,
- * page, metric and command is read, at a router without tokens, and at the same router with tokens.
+ * them has a marker, and each kind of source, stage, buffer, sink and mirror fails with words that quote it. Then each call,
+ * page, metric and command is read, at a router without tokens, and at the same router with tokens. The same
+ * is read at a sidecar. No leak checks: the producers still wait for their records at the end.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import {
@@ -15,6 +16,7 @@ import {
   readCalls,
   readCommands,
   type Reader,
+  readMetrics,
   readPages,
 } from "../../fixtures/leaks/all_reads.ts";
 import {
@@ -23,11 +25,15 @@ import {
   prepareData,
 } from "../../fixtures/leaks/failing_pipelines.ts";
 import { quotingServers } from "../../fixtures/leaks/quoting_servers.ts";
+import { sendRequests, startPod } from "../../fixtures/leaks/senders.ts";
 import { tokenOf, tokensFor } from "../../fixtures/net/role_tokens.ts";
 import { teamToken, teamTokens } from "../../fixtures/net/team_tokens.ts";
+import { ctl } from "../../fixtures/process/ctl.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { mysqlMissing, MySqlServer } from "../../fixtures/servers/mysql.ts";
 import {
   postgresMissing,
   PostgresServer,
@@ -40,25 +46,34 @@ configureLog({ level: "ERROR" });
 const marked = new RegExp(`.{0,80}(${marker}|emVicm|plYnJh|6ZWJyY).{0,40}`);
 const hidden = /only an operator sees the whole error/;
 
-/** The roles of connectors that do not fail here, and why. */
-const leftOut = {
-  "source-generate": "it has no server and no input",
-  "source-http": "it answers a refused request only to its sender",
-  "source-otlp": "it answers a refused request only to its sender",
-  "sink-file": "a disk quotes no record",
-  "sink-log": "it does not fail",
-  "sink-stdout": "it does not fail",
-};
-
 /** Their clients do not quote these servers, so only their secrets have the marker. */
 const unquoted = /-(kafka|nats)$/;
+/** Its error names only a rule, so only its record has the marker. */
+const rules = { "sink-stdout": /JSON/ };
 
 /** Commands only print what the calls give, so they are run for a few pipelines. */
-const samples = ["mirror-postgres", "sink-http", "letter-refused"]
+const samples = ["mirror-postgres", "sink-http", "letter-refused", "sidecar"]
   .map((kind) => `shop-${kind}`);
 
 function textOf(answer: unknown): string {
   return Deno.inspect(answer, { depth: 9, strAbbreviateSize: Infinity });
+}
+
+/** The command also asks the sidecars. */
+async function statusOf(
+  url: string,
+  id: string,
+  token?: string,
+): Promise<string> {
+  const login = token ? ["--bearer-token", token] : [];
+  return (await ctl(["status", id, "--router", url, ...login])).stdout;
+}
+
+/** The preview of this edit asks the server of the buffer, which fails. */
+async function withoutBuffer(url: string): Promise<object> {
+  await using admin = await AdminClient.connect(url);
+  const { config } = (await admin.getPipeline("shop-buffer-draining"))!;
+  return { ...config, buffer: undefined };
 }
 
 /** Waits until each pipeline has failed, and an operator reads the marker in its failure. */
@@ -73,6 +88,9 @@ async function untilAllFail(
   const hasFailed = async ({ kind, id }: FailingPipeline): Promise<boolean> => {
     const { stageStatuses, mirrors } = (await admin.getPipeline(id))!.status;
     const failures = [
+      ...kind === "sidecar"
+        ? [await statusOf(url, id, options.bearerToken)]
+        : [],
       ...Object.values(stageStatuses).map(({ trouble }) => trouble),
       ...Object.values(mirrors).flatMap(({ tables }) => tables)
         .map(({ waitsFor }) => waitsFor),
@@ -80,7 +98,8 @@ async function untilAllFail(
         .map(({ errorMessage }) => errorMessage),
     ].join(" ");
     seen.set(kind, failures);
-    return (unquoted.test(kind) ? /Kafka|NATS/ : marked).test(failures);
+    const words = unquoted.test(kind) ? /Kafka|NATS/ : rules[kind] ?? marked;
+    return words.test(failures);
   };
   let open = pipelines;
   await until(async () => {
@@ -103,10 +122,18 @@ async function untilAllFail(
 /** Fails at the end, so that one run shows all leaks. Returns all that was read. */
 async function readAll(
   reader: Reader,
+  pod: Omit<Reader, "token">,
   ids: readonly string[],
+  edit: object,
 ): Promise<Map<string, string>> {
+  const atPod = { ...pod, token: reader.token };
+  const ofPod = [
+    ...await readCalls(atPod, ["shop-sidecar"]),
+    ...await readMetrics(atPod),
+  ];
   const answers = new Map([
-    ...await readCalls(reader, ids),
+    ...ofPod.map(([asked, text]) => [`sidecar: ${asked}`, text] as const),
+    ...await readCalls(reader, ids, [edit]),
     ...await readPages(reader, ids),
     ...await readCommands(reader, samples),
   ]);
@@ -128,6 +155,12 @@ function assertServed(answers: ReadonlyMap<string, string>): void {
   assertMatch(answers.get("GET /metrics")!, /pipeline="shop-sink-http"/);
   const calls = [...answers].filter(([asked]) => /GetPipeline /.test(asked));
   assert(calls.some(([, text]) => hidden.test(text)));
+  assertMatch(answers.get("conveyor status shop-sidecar")!, hidden);
+}
+
+/** The preview has asked the server of the buffer. */
+function assertPreviewed(answers: ReadonlyMap<string, string>): void {
+  assert(answers.values().some((text) => text.includes("may hold records")));
 }
 
 async function readerOf(router: HostedRouter, token?: string): Promise<Reader> {
@@ -136,15 +169,18 @@ async function readerOf(router: HostedRouter, token?: string): Promise<Reader> {
 }
 
 testOrSkip(
-  postgresMissing,
+  postgresMissing ?? mysqlMissing("mariadb"),
   "no failure shows a value, a key or a secret to a viewer or a stranger",
   (t) =>
     inFolder(async (folder) => {
       await using stack = new AsyncDisposableStack();
       const postgres = stack.use(await PostgresServer.start());
-      await prepareData(folder, postgres);
+      const mysql = stack.use(await MySqlServer.start("mariadb"));
+      await prepareData(folder, postgres, mysql);
+      const [http, otlp] = freePorts(2).map((port) => `127.0.0.1:${port}`);
+      const places = { postgres: postgres.url, mysql: mysql.url, http, otlp };
       const servers = await quotingServers(stack);
-      const pipelines = failingPipelines(folder, servers, postgres.url);
+      const pipelines = failingPipelines(folder, servers, places);
       const ids = pipelines.map(({ id }) => id);
       const start = (...args: string[]) =>
         HostedRouter.start({
@@ -163,9 +199,10 @@ testOrSkip(
           ["source", "lookup", "sink"].filter((role) => connector[role])
             .map((role) => `${role}-${connector.name}`)
         ).filter((kind) => !kinds.includes(kind));
-        assertEquals(missing.sort(), Object.keys(leftOut).sort());
+        assertEquals(missing, []);
       });
 
+      let edit = {};
       const isStored = await t.step(
         "a stranger at a router without tokens",
         async () => {
@@ -174,22 +211,31 @@ testOrSkip(
             pipelines.map(({ file }) => JSON.stringify(file)).join("\n---\n"),
           );
           servers.power.isOn = true;
+          await using senders = new AsyncDisposableStack();
+          const pod = await startPod(senders, router.url, servers.sink);
+          await sendRequests(senders, places);
           await untilAllFail(router.url, pipelines, {});
+          edit = await withoutBuffer(router.url);
           await Deno.remove(`${folder}/data/owner.token`);
-          assertServed(await readAll(await readerOf(router), ids));
+          assertServed(await readAll(await readerOf(router), pod, ids, edit));
         },
       );
 
       if (!isStored) return;
 
       await Deno.writeTextFile(`${folder}/node`, tokenOf("node"));
-      await Deno.writeTextFile(
-        `${folder}/tokens`,
-        tokensFor() + teamTokens("shop") + teamTokens("hr"),
-      );
+      const tokens = tokensFor() + teamTokens("shop") + teamTokens("hr");
+      await Deno.writeTextFile(`${folder}/tokens`, tokens);
       await using router = await start(
         ...["--tokens-file", "tokens", "--node-token-file", "node"],
       );
+      await using senders = new AsyncDisposableStack();
+      const pod = await startPod(senders, router.url, servers.sink, {
+        tokens,
+        nodeToken: tokenOf("sidecar"),
+        sourceToken: tokenOf("source"),
+      });
+      await sendRequests(senders, places);
       const operator = { bearerToken: tokenOf("operator") };
       await untilAllFail(router.url, pipelines, operator);
       const readers = {
@@ -202,9 +248,16 @@ testOrSkip(
       };
       for (const [name, token] of Object.entries(readers)) {
         await t.step(name, async () => {
-          const answers = await readAll(await readerOf(router, token), ids);
+          const answers = await readAll(
+            await readerOf(router, token),
+            pod,
+            ids,
+            edit,
+          );
           if (name.startsWith("a viewer")) assertServed(answers);
+          if (name === "a viewer") assertPreviewed(answers);
         });
       }
     }),
+  { sanitizeOps: false, sanitizeResources: false },
 );

@@ -92,9 +92,13 @@ export class HostedLifecycle {
   }
 
   /** Reasons to refuse an update that would leave records in the buffer. */
-  async bufferFaults(before: Plan, plan: Plan): Promise<Findings["faults"]> {
+  async bufferFaults(
+    before: Plan,
+    plan: Plan,
+    reasonOf = messageOf,
+  ): Promise<Findings["faults"]> {
     const [held] = needsEmptyBuffer(before, plan)
-      ? await this.holds(before)
+      ? await this.holds(before, reasonOf)
       : [];
     return bufferUpdateFaults(before, plan, held);
   }
@@ -231,8 +235,8 @@ export class HostedLifecycle {
     return await shortfallsOf(plan, guardedStageIds, this.#host);
   }
 
-  /** Describes the records that a deletion would destroy. */
-  holds(plan: Plan): Promise<readonly string[]> {
+  /** Describes the records that a deletion would destroy. `reasonOf` gives the words for an error of a server. */
+  holds(plan: Plan, reasonOf = messageOf): Promise<readonly string[]> {
     return this.#eachCreator(
       plan,
       (stage, created) =>
@@ -240,9 +244,7 @@ export class HostedLifecycle {
           .then((cursors) =>
             placedStep(this.#host, plan, stage, "holds", cursors)
           )
-          .catch((error) =>
-            `${created} may hold records (${messageOf(error)})`
-          ),
+          .catch((error) => `${created} may hold records (${reasonOf(error)})`),
     );
   }
 

@@ -157,7 +157,11 @@ export class PipelineEdits {
     const edit = editOf(checkedPlan(config), this.#replicated.state);
     const faults = edit.faults.length > 0 || !edit.before
       ? edit.faults
-      : await this.#hosted.bufferFaults(edit.before, edit.plan);
+      : await this.#hosted.bufferFaults(
+        edit.before,
+        edit.plan,
+        unquotedFailure,
+      );
     if (faults.length > 0) return faults.map(refusalLine);
     const review = await this.#review(edit);
     return review.faults.length > 0
@@ -190,6 +194,11 @@ export class PipelineEdits {
     const others = sharingSink(plan, pipelines);
     return EditReview.of({ plan, earlier, others }, this.#parts);
   }
+}
+
+/** A viewer may ask for a preview, so a preview quotes no server. */
+function unquotedFailure(): string {
+  return "its server fails";
 }
 
 function refusalLine({ field, description }: FieldViolation): string {
