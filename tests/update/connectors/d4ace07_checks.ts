@@ -75,6 +75,14 @@ export function typeChecks(update: Update): UpdateChecks {
     whileStopped: async () => void await addColumns("later_"),
 
     async atEnd(sent) {
+      // The mirror has a function, so its new columns need a confirmation.
+      const isLeftOut = async () =>
+        /numbers +left out/.test(
+          (await routers.ctl("status", "mirror")).stdout,
+        );
+      await until(isLeftOut);
+      await said(routers, "recopy", "mirror", "public.numbers");
+      await until(async () => !await isLeftOut());
       assertMatch(
         await said(routers, "verify", "mirror"),
         new RegExp(`public.numbers +${sent} +0 +0 +0 +0`),
