@@ -161,10 +161,10 @@ export class PushStream {
         continue;
       }
       if (this.#isEnding) return;
-      if (
-        quota.wantsReceipts && !this.#acked && this.#unanswered > 0 &&
-        this.#asked < this.#records
-      ) {
+      // An accepted batch gets its acks late if a sink is down, but a refusal comes before the receipt.
+      const wantsReceipt = isProbing && this.#ledger.hasUnsent ||
+        quota.wantsReceipts && !this.#acked && this.#unanswered > 0;
+      if (wantsReceipt && this.#asked < this.#records) {
         yield this.#askForReceipt();
         continue;
       }
@@ -215,6 +215,8 @@ export class PushStream {
         if (answer.batchId === waitNote) return;
         if (answer.batchId.startsWith(receipt)) {
           this.#received = Number(answer.batchId.slice(receipt.length));
+          const isAccepted = this.#probing && this.#received === this.#records;
+          if (isAccepted) this.#refusals = 0;
           return;
         }
         this.#unanswered -= answer.acks.length;

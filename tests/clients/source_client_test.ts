@@ -20,6 +20,7 @@ import { Loopback } from "../../lib/core/net/rpc/loopback.ts";
 import { creditRequestMs } from "../../clients/push_stream.ts";
 import { sharedBatchBytes } from "../../clients/push_ledger.ts";
 import { outcomesIn } from "../../clients/push_error.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const router = serviceOf<SourceRouterMethods>("conveyor.source.SourceRouter");
 const dataPlane = serviceOf<SidecarDataPlaneMethods>(
@@ -397,6 +398,30 @@ Deno.test("push() to a sidecar keeps the order of records when the sidecar start
   await Promise.all(
     records(3).map((record) => source.push({ ...record, payload })),
   );
+  assertEquals(taken, [1n, 2n, 3n]);
+});
+
+Deno.test("push() to a sidecar sends on after a refusal, while the accepted records wait for their acks", async () => {
+  const taken: bigint[] = [];
+  let isPaused = true;
+  await using source = sidecarClient(async function* (requests) {
+    yield { credits: { granted: 100n } };
+    for await (const { batch } of requests) {
+      if (!batch) continue;
+      const { batchId, records } = batch;
+      const status = PodAckStatus.Retry;
+      const recordAcks = records.map(({ id }) => ({ recordId: id, status }));
+      // One sink is down, so only refusals and empty batches get an answer.
+      if (isPaused || records.length === 0) {
+        yield { ack: { batchId, recordAcks } };
+      } else taken.push(...records.map(({ id }) => id!.sequenceNumber));
+      isPaused = false;
+    }
+  });
+  for (const [at, record] of records(3).entries()) {
+    source.push(record).catch(() => {});
+    await until(() => taken.length > at);
+  }
   assertEquals(taken, [1n, 2n, 3n]);
 });
 

@@ -69,4 +69,13 @@ export const clientMutants: readonly Mutant[] = [{
     from: "known.includes(name)",
     to: "known.length > 0",
   }],
+}, {
+  name: "client: after a refusal, later records wait for the acks of the first",
+  job: "clients/source_client",
+  filter: "sends on after a refusal",
+  edits: [{
+    file: "clients/push_stream.ts",
+    from: "if (isAccepted) this.#refusals = 0;",
+    to: "",
+  }],
 }];
