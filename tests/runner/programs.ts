@@ -73,6 +73,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       once: run("tests/integration/once/once_kills.ts"),
       pods: run("tests/integration/sidecar/sidecar_kills.ts"),
       raft: run("tests/integration/cluster/raft_kills.ts"),
+      strict: run("tests/year/strict/main.ts"),
       year: run("tests/year/main.ts"),
     },
   },

@@ -9,6 +9,15 @@ import { until } from "../fixtures/time/until.ts";
 
 type Routers = readonly RouterNode[];
 
+export interface SiteOptions {
+  /** The folder of a release. */
+  readonly home?: string | undefined;
+  /** More flags of each router. */
+  readonly flags?: readonly string[];
+  /** More variables of the router with this index. */
+  readonly env?: (at: number) => Record<string, string>;
+}
+
 export class Site implements AsyncDisposable {
   readonly routers: Routers;
   readonly urls: string[];
@@ -16,16 +25,15 @@ export class Site implements AsyncDisposable {
   /** The address for webhooks at each router. */
   readonly hooks: readonly string[];
   readonly #pods: Pods;
-  readonly #home: string | undefined;
+  readonly #options: SiteOptions;
   /** The number of log lines that `news()` has returned. */
   readonly #read = new Map<ServerProcess, number>();
   readonly #exited = new WeakSet<ServerProcess>();
   readonly #exits: string[] = [];
 
-  /** `home` is the folder of a release. */
-  constructor(count: number, home: string | undefined) {
-    this.#pods = new Pods(count);
-    this.#home = home;
+  constructor(count: number, options: SiteOptions) {
+    this.#pods = new Pods(count, options.flags);
+    this.#options = options;
     this.routers = this.#pods.all;
     this.folder = this.#pods.folder;
     this.urls = this.routers.map(({ url }) => url);
@@ -109,11 +117,13 @@ export class Site implements AsyncDisposable {
   }
 
   #launch(router: RouterNode): void {
+    const { home, env } = this.#options;
+    const at = router.id - 1;
     const process = router.start({
-      package: this.#home,
+      package: home,
       cwd: this.folder,
       deno: onLoopback,
-      env: { HOOKS: this.hooks[router.id - 1]! },
+      env: { HOOKS: this.hooks[at]!, ...env?.(at) },
     });
     this.watch(process);
     process.ended().then(() => this.#exited.add(process));

@@ -93,7 +93,7 @@ async function setUp(year: Year, stack: AsyncDisposableStack): Promise<Team> {
     { address: "127.0.0.1:0", signals: false },
   );
   const storeUrl = stack.use(store).url;
-  const site = stack.use(new Site(year.routers, home));
+  const site = stack.use(new Site(year.routers, { home }));
   const random = seededRandom(year.seed);
   const team = new Team({ site, books, random, library, home, storeUrl });
   await Deno.writeTextFile(`${site.folder}/lines.jsonl`, "");
