@@ -31,6 +31,10 @@ import type { Flag, Flags } from "./arguments/flags.ts";
 import { omitUndefined } from "./settings/omit_undefined.ts";
 import { globalFlags, routerDefault, serviceFlags } from "./global_flags.ts";
 import { accessDirDefault } from "../core/net/access/access_folder.ts";
+import {
+  wantedServer,
+  type WantingDial,
+} from "../core/net/tls/server_names.ts";
 import { OperatorFolder } from "./operator_folder.ts";
 import { load } from "./load.ts";
 import { requirePermissions } from "../pipelines/files/require_permissions.ts";
@@ -177,7 +181,7 @@ export class Session implements AsyncDisposable {
     return this.#dial(this.routers);
   }
 
-  /** A connection to a user's service. It never gets the token or the certificate of the routers. */
+  /** A connection to a user's service. It never gets the operator's token. */
   service(url: string): Promise<Transport> {
     if (this.#flags.text("router") !== undefined) {
       throw notAccepted("--router", "this command calls no router");
@@ -185,7 +189,13 @@ export class Session implements AsyncDisposable {
     const own = new Session(this.#flags, this.#variable, serviceFlags);
     return own.#connected(async (options) => {
       const { Channel } = await load("../core/net/channel");
-      return await Channel.connect(url, options);
+      const ours = this.#forOwnService(url, options);
+      if (ours === undefined) return await Channel.connect(url, options);
+      return await Channel.connect(url, ours).catch((error) => {
+        // The service can have a certificate of another authority.
+        if (error.problem?.kind !== "certificate") throw error;
+        return Channel.connect(url, options);
+      });
     }, [url]);
   }
 
@@ -201,6 +211,17 @@ export class Session implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#local?.then((router) => router.close(), () => {});
+  }
+
+  /** The options for a service with the folder `access/services`. Undefined if flags say how TLS works. */
+  #forOwnService(
+    url: string,
+    options: ConnectOptions,
+  ): ConnectOptions & WantingDial | undefined {
+    if (!url.startsWith("https:") || options.tls) return undefined;
+    const folder = this.#folder();
+    if (!folder?.hasTls) return undefined;
+    return { ...options, tls: folder.tls, [wantedServer]: "address" };
   }
 
   async #transport(routers = this.routers): Promise<Transport> {

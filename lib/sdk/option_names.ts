@@ -67,7 +67,7 @@ const groupNames = optionNames<JoinGroupRequest>({
 /** Options that users put in the wrong place. The nearest name would mislead them. */
 const misplaced = {
   tls:
-    '"register.connect.tls" for the connection to the router, or "tls" with "register.useTls" for calls of this service',
+    '"register.connect.tls" for the connection to the router, or "tls" for calls of this service',
   bearerToken: '"register.connect.bearerToken"',
   token: '"register.connect.bearerToken"',
 };

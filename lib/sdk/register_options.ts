@@ -54,7 +54,7 @@ export interface RegisterOptions {
   readonly host?: string;
   /** Port that the router dials. @default the port that the server listens on */
   readonly port?: number;
-  /** Whether the router dials with TLS. @default false */
+  /** Whether the router dials with TLS. @default true if the service has TLS */
   readonly useTls?: boolean;
   /** Time between heartbeats, in ms. @default 5000 */
   readonly heartbeatIntervalMs?: number;

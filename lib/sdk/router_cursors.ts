@@ -2,6 +2,7 @@
 import { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import { cursorTimeoutMs } from "./cursors/limits.ts";
 import type { RegisterOptions } from "./register_options.ts";
+import { connectionOf, serviceFolderFor } from "./service_folder.ts";
 import {
   checkpointOf,
   cursorIn,
@@ -53,8 +54,11 @@ export class RouterCursors implements CursorStore {
   }
 
   #connected(): Promise<CheckpointClient> {
-    const { router, connect } = this.#register;
-    return this.#client ??= CheckpointClient.connect(router, connect).catch(
+    const register = this.#register;
+    return this.#client ??= CheckpointClient.connect(
+      register.router,
+      connectionOf(register, serviceFolderFor(register)),
+    ).catch(
       (error) => {
         this.#client = undefined;
         throw error;

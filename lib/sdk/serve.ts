@@ -29,15 +29,12 @@ import {
 } from "../core/net/rpc/reflection.ts";
 import { RpcServer } from "../core/net/rpc/server.ts";
 import type { RpcServerOptions } from "../core/net/rpc/server_options.ts";
-import { defaultAddress, requireReachable } from "./default_address.ts";
+import { requireReachable } from "./default_address.ts";
 import { drainable } from "./drainable.ts";
 import { recordsAtOnceMax } from "./limits.ts";
 import { OwnCalls } from "./own_calls.ts";
 import { orderOption, type RecordOrder } from "./record_order.ts";
-import {
-  type RegisterOptions,
-  resolveRegisterOptions,
-} from "./register_options.ts";
+import type { RegisterOptions } from "./register_options.ts";
 import { Registration } from "./registration.ts";
 import {
   requiredTokenOption,
@@ -45,6 +42,8 @@ import {
   type ValidTokens,
 } from "./required_token.ts";
 import { RunningWork } from "./running_work.ts";
+import { callerGate } from "./service_folder.ts";
+import { servingOf, withTls } from "./serving.ts";
 
 /** Time after the drain timeout in which `close()` still waits for cancelled functions and the router. */
 const closeGraceMs = 500;
@@ -55,7 +54,7 @@ const finishGraceMs = 5_000;
 export interface ConnectorOptions extends RpcServerOptions {
   /**
    * Address to listen on: `host:port`, `[ipv6]:port` or `unix:/path`. Port 0 takes a free one.
-   * @default "127.0.0.1:50051" with IPv6, or "0.0.0.0:50051" with `requiredToken` or `tls.clientCa`
+   * @default "127.0.0.1:50051" with IPv6, or "0.0.0.0:50051" with `requiredToken`, `tls.clientCa` or the certificate of ./access
    */
   readonly address?: string;
   /** Name of the service in its capabilities. @default "connector" */
@@ -85,7 +84,11 @@ export interface ConnectorOptions extends RpcServerOptions {
    * @default writes to the log
    */
   readonly onError?: (where: string, error: unknown) => void;
-  /** Registers the server with a router while it runs. @default none */
+  /**
+   * Registers the server with a router while it runs. If the router has `https://`, the services' folder of
+   * `conveyor access init` in ./access gives the token, and TLS beyond loopback.
+   * @default none
+   */
   readonly register?: RegisterOptions;
   /**
    * The token that callers must send as `authorization: Bearer …`, as a stage with `url` and `token`
@@ -122,7 +125,6 @@ export interface RunningService extends Connector {
 
 /** Options with defaults filled in, before the server exists. */
 export interface ResolvedConnectorOptions {
-  readonly address: string;
   readonly id: string;
   readonly concurrency: number;
   readonly order: RecordOrder;
@@ -139,11 +141,8 @@ export function resolveConnectorOptions(
   options: ConnectorOptions = {},
 ): ResolvedConnectorOptions {
   requiredObject("options", options);
+  if (options.address !== undefined) requiredString("address", options.address);
   return {
-    address: requiredString(
-      "address",
-      options.address ?? defaultAddress(options),
-    ),
     id: requiredString("id", options.id ?? "connector"),
     concurrency: integerOption(
       "concurrency",
@@ -188,21 +187,20 @@ export async function serveHandlers<
   options: ConnectorOptions = {},
   { running = new RunningWork(), leave, finish, closed }: DrainSteps = {},
 ): Promise<RunningService> {
-  const { address, drainTimeoutMs, signals, validTokens, report } =
-    resolveConnectorOptions(
-      options,
-    );
-  const register = options.register === undefined
-    ? undefined
-    : resolveRegisterOptions(options.register, service.name);
+  const { drainTimeoutMs, signals, validTokens, report } =
+    resolveConnectorOptions(options);
+  const { address, register, tls, isOfFolder } = servingOf(
+    options,
+    service.name,
+  );
   const isDefault = options.address === undefined;
   if (isDefault && register) requireReachable(address, register);
   const draining = new AbortController();
   const health = new Health([service.name]);
   const server = new RpcServer(
-    options,
+    withTls(options, tls),
     report,
-    validTokens && tokenGate(validTokens, report),
+    isOfFolder ? callerGate() : validTokens && tokenGate(validTokens, report),
   );
   let registration: Registration | undefined;
   const ownCalls = register && new OwnCalls(server, register.service.name);
@@ -257,7 +255,7 @@ export async function serveHandlers<
     await stop();
     throw error;
   }
-  const url = listenerUrl(bound, options.tls !== undefined);
+  const url = listenerUrl(bound, tls !== undefined);
   return connectorOf(bound, url, stop, running, signals);
 }
 

@@ -37,6 +37,7 @@ import {
 import { shuffled, systemRandom } from "../base/random.ts";
 import type { AccessOptions } from "../core/net/access/access.ts";
 import { sidecarHost } from "./sidecar_host.ts";
+import { requireEncrypted } from "./plaintext_pod.ts";
 import { Guard } from "../core/net/access/guard.ts";
 import {
   resolveRpcServerOptions,
@@ -226,15 +227,18 @@ export function resolveSidecarOptions(
   const { shuffle, ...connect } = settings.connect ?? {};
   const shuffles = booleanOption("settings.connect.shuffle", shuffle, false);
   const guard = new Guard(settings);
+  const known = podServices(services);
+  const discovery = rangeOf(options.discovery);
+  requireEncrypted(known, discovery, guard.plaintextRule);
   return {
     sidecarId,
     podName: options.podName ?? sidecarId,
     namespace: options.namespace ?? "default",
     routers: shuffles ? shuffled(list, systemRandom) : list,
     ...addressesOf(options, list, guard),
-    services: podServices(services),
+    services: known,
     serviceLabels: labelsOf("serviceLabels", options.serviceLabels),
-    discovery: rangeOf(options.discovery),
+    discovery,
     heartbeatIntervalMs: timeOption(
       "settings.heartbeatIntervalMs",
       settings.heartbeatIntervalMs,

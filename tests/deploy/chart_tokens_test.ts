@@ -127,6 +127,7 @@ test("A new release keeps its certificates in each upgrade", () => {
   assertEquals(Object.keys(installed.secrets), [
     "conveyor-certificates",
     "conveyor-tokens",
+    "conveyor-service-access",
   ]);
   assertEquals(render({}, installed.secrets, ["--is-upgrade"]), installed);
 });
@@ -158,6 +159,34 @@ test("Safari can trust the routers' certificate, and after a year an upgrade ren
   }
   const { created: _time, "ca.key": _key, ...withoutKey } = data;
   assertEquals(upgradedWith(withoutKey), first);
+});
+
+test("Services get a folder of their own, and only a release without their certificate waives TLS for them", () => {
+  const waiverWith = (existing: Secrets) => {
+    const { router, secrets } = render({}, existing, ["--is-upgrade"]);
+    return variablesOf(router.containers[0], secrets)
+      .CONVEYOR_PLAINTEXT_SERVICES;
+  };
+  const { secrets, router } = render({});
+  const folder = secrets["conveyor-service-access"]!.data;
+  const { tokens } = mounted(router, "tokens", secrets);
+  assertEquals(roleOf(atob(folder.token!), tokens!), "service");
+  const own = new X509Certificate(atob(folder["cert.pem"]!));
+  assert(own.verify(new X509Certificate(atob(folder["ca.pem"]!)).publicKey));
+  assert(own.checkPrivateKey(createPrivateKey(atob(folder["key.pem"]!))));
+  assertEquals(
+    [own.subject, own.subjectAltName],
+    ["CN=conveyor-service", "DNS:conveyor-service"],
+  );
+  assertEquals(waiverWith(secrets), undefined);
+  const data = Object.fromEntries(
+    Object.entries(secrets["conveyor-certificates"]!.data)
+      .filter(([key]) => !/^(service\.|ca\.key|created)/.test(key)),
+  );
+  assertEquals(
+    waiverWith({ ...secrets, "conveyor-certificates": { data } }),
+    "allowed",
+  );
 });
 
 test("An upgrade with tokens.sidecar keeps all tokens valid, and can be repeated and undone", () => {

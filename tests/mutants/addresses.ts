@@ -65,8 +65,8 @@ export const addressMutants: readonly Mutant[] = [{
   job: "lib/cli/commands/access/folders",
   edits: [{
     file: "lib/core/net/tls/server_names.ts",
-    from: "isSidecar ? [sidecarName, routerName] : [routerName]",
-    to: "[sidecarName, routerName]",
+    from: "router: [routerName]",
+    to: "router: [sidecarName, routerName]",
   }],
 }, {
   name: "addresses: any authority can vouch for the name conveyor",

@@ -7,6 +7,7 @@ import { alertMutants } from "./alerts.ts";
 import { bufferMutants } from "./buffers.ts";
 import { cellMutants } from "./cells.ts";
 import { certificateMutants } from "./certificates.ts";
+import { serviceTlsMutants } from "./service_tls.ts";
 import { clientMutants } from "./clients.ts";
 import { conditionInputMutants } from "./condition_inputs.ts";
 import { conditionMutants } from "./conditions.ts";
@@ -71,6 +72,7 @@ export const mutants: readonly Mutant[] = [
   ...blameMutants,
   ...cellMutants,
   ...certificateMutants,
+  ...serviceTlsMutants,
   ...clientMutants,
   ...schedulingMutants,
   ...groupMutants,

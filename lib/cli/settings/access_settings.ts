@@ -41,6 +41,14 @@ export const accessSettings: readonly Setting[] = [
     help: "disabled serves other machines without TLS",
   },
   {
+    key: "access.plaintext_services",
+    flag: "plaintext-services",
+    option: "access.plaintextServices",
+    rule: { kind: "choice", choices: ["refused", "allowed"] },
+    help:
+      "whether a process with TLS calls services beyond loopback that have none (default: refused)",
+  },
+  {
     key: "access.metrics_token",
     flag: "metrics-token",
     option: "access.requiredForMetrics",
@@ -76,6 +84,8 @@ export async function accessOf(
     nodeToken: (await text("access.node_token_file"))?.trim(),
     tokensDisabled: isDisabled("access.tokens"),
     tlsDisabled: isDisabled("access.tls"),
+    plaintextServices: config.text("access.plaintext_services") === "allowed" ||
+      undefined,
   });
 }
 

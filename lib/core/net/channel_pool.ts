@@ -21,7 +21,11 @@ import {
 } from "../../base/errors.ts";
 import { messageBytesMax } from "./limits.ts";
 import { asOversized } from "./runtime/oversized.ts";
-import { callsSidecar, type SidecarDial } from "./tls/server_names.ts";
+import { wantedServer, type WantingDial } from "./tls/server_names.ts";
+import {
+  allowsPlaintext,
+  type PlaintextRule,
+} from "./access/plaintext_services.ts";
 
 /**
  * Services of routers and sidecars. Their connections are pinged often: a call that forwards
@@ -32,6 +36,8 @@ const ownServices =
 
 /** Sidecars call this method to forward records. */
 const relayPath = "/conveyor.sidecar.SidecarDataPlane/ReceiveRecords";
+
+type Server = "router" | "sidecar" | "service";
 
 /** The connection to one address. */
 interface Connection {
@@ -67,21 +73,33 @@ function secretOf(callee: Callee): string | undefined {
 /** The connections of one node. */
 export class ChannelPool implements AsyncDisposable {
   readonly #options: ConnectOptions;
-  readonly #connections: Map<string, Connection> = new Map();
+  /** By URL. A call for a router never takes a connection that has accepted the certificate of another server. */
+  readonly #connections: Record<Server, Map<string, Connection>> = {
+    router: new Map(),
+    sidecar: new Map(),
+    service: new Map(),
+  };
+  readonly #maps = Object.values(this.#connections);
   readonly #closing = new AbortController();
   #incarnations = 0;
   /** Sent only with calls of `ownServices`. */
   #nodeToken: ConnectOptions["bearerToken"];
+  /** Set in a pool that calls services too. */
+  #plaintextRule: PlaintextRule | undefined;
 
   /** `options` apply to all connections. */
-  constructor(options: ConnectOptions = {}) {
+  constructor(options: ConnectOptions & WantingDial = {}) {
     this.#options = options;
   }
 
   /** A pool that calls services too. They never get the token, which would give them its role. */
-  static forServices({ bearerToken, ...options }: ConnectOptions): ChannelPool {
+  static forServices(
+    { bearerToken, ...options }: ConnectOptions,
+    plaintextRule: PlaintextRule = allowsPlaintext,
+  ): ChannelPool {
     const pool = new ChannelPool(options);
     pool.#nodeToken = bearerToken;
+    pool.#plaintextRule = plaintextRule;
     return pool;
   }
 
@@ -154,30 +172,36 @@ export class ChannelPool implements AsyncDisposable {
    * number. Without a connection, this is the number of the next one.
    */
   incarnation(url: string): number {
-    const connection = this.#connections.get(url);
-    if (connection === undefined) return this.#incarnations + 1;
-    const losses = connection.open?.losses ?? 0;
-    if (losses !== connection.losses) {
-      connection.losses = losses;
-      connection.incarnation = ++this.#incarnations;
+    let newest = 0;
+    for (const connections of this.#maps) {
+      const connection = connections.get(url);
+      if (connection === undefined) continue;
+      const losses = connection.open?.losses ?? 0;
+      if (losses !== connection.losses) {
+        connection.losses = losses;
+        connection.incarnation = ++this.#incarnations;
+      }
+      newest = Math.max(newest, connection.incarnation);
     }
-    return connection.incarnation;
+    return newest || this.#incarnations + 1;
   }
 
   /** Closes the connections to all other addresses. */
   keepOnly(urls: Pick<ReadonlySet<string>, "has" | "keys" | "size">): void {
-    for (const [url, { channel }] of this.#connections) {
-      if (urls.has(url)) continue;
-      this.#connections.delete(url);
-      channel.then((channel) => channel.close(), () => {});
+    for (const connections of this.#maps) {
+      for (const [url, { channel }] of connections) {
+        if (urls.has(url)) continue;
+        connections.delete(url);
+        channel.then((channel) => channel.close(), () => {});
+      }
     }
   }
 
   /** Closes all connections, including those that are being made. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort(new Error("closing"));
-    const all = [...this.#connections.values()];
-    this.#connections.clear();
+    const all = this.#maps.flatMap((connections) => [...connections.values()]);
+    for (const connections of this.#maps) connections.clear();
     for (const { channel } of all) {
       await channel.then((channel) => channel.close(), () => {});
     }
@@ -202,17 +226,29 @@ export class ChannelPool implements AsyncDisposable {
         ),
       );
     }
-    const connection = this.#connections.get(url) ??
-      this.#dial(url, {
-        ...ownServices.test(path) && quickPings,
-        [callsSidecar]: typeof callee !== "string",
-      });
-    return connection.channel;
+    const server = this.#serverOf(callee, path);
+    const connections = this.#connections[server];
+    const known = connections.get(url);
+    if (known !== undefined) return known.channel;
+    const fault = server !== "router" && this.#plaintextRule?.(url, server);
+    if (fault) return Promise.reject(notInPlaintext(fault));
+    return this.#dial(url, connections, {
+      ...ownServices.test(path) && quickPings,
+      [wantedServer]: server,
+    }).channel;
+  }
+
+  #serverOf(callee: Callee, path: string): Server {
+    if (typeof callee !== "string") return "sidecar";
+    return this.#plaintextRule && !ownServices.test(path)
+      ? "service"
+      : "router";
   }
 
   #dial(
     url: string,
-    own: Partial<typeof quickPings> & SidecarDial,
+    connections: Map<string, Connection>,
+    own: Partial<typeof quickPings> & WantingDial,
   ): Connection {
     const connection: Connection = {
       channel: connectChannel(
@@ -231,14 +267,20 @@ export class ChannelPool implements AsyncDisposable {
       losses: 0,
       incarnation: ++this.#incarnations,
     };
-    this.#connections.set(url, connection);
+    connections.set(url, connection);
     connection.channel.then((channel) => connection.open = channel, () => {
-      if (this.#connections.get(url) === connection) {
-        this.#connections.delete(url);
-      }
+      if (connections.get(url) === connection) connections.delete(url);
     });
     return connection;
   }
+}
+
+/** The records wait, as for a service that is down. */
+function notInPlaintext(fault: string): ConveyorError {
+  const text = `Cannot send records in plain text: ${fault}`;
+  return new UnansweredError("unsent", Code.Unavailable, text, {
+    problem: { kind: "plaintext", text },
+  });
 }
 
 /**

@@ -29,7 +29,7 @@ import {
   timeOption,
 } from "../../base/options.ts";
 import { ClientCredentials, type ClientPem } from "./tls/client_credentials.ts";
-import { callsSidecar, type SidecarDial } from "./tls/server_names.ts";
+import { wantedServer, type WantingDial } from "./tls/server_names.ts";
 import type { grpc } from "./runtime/grpc.ts";
 import { ownConnection } from "./runtime/own_connections.ts";
 import { requireCertificates, requireKeyPair } from "./runtime/pem.ts";
@@ -61,7 +61,7 @@ export interface ResolvedConnectOptions {
 /** Checks `options`, fills in the defaults, and reads the PEM files. */
 export async function resolveConnectOptions(
   address: Address,
-  options: ConnectOptions & SidecarDial = {},
+  options: ConnectOptions & WantingDial = {},
 ): Promise<ResolvedConnectOptions> {
   const {
     metadata = {},
@@ -98,7 +98,7 @@ export async function resolveConnectOptions(
     credentials: new ClientCredentials(
       await readPem(),
       readPem,
-      options[callsSidecar],
+      options[wantedServer],
     ),
     channel: {
       "grpc.max_send_message_length": bytesMax,

@@ -296,7 +296,7 @@ export async function startRecords(
 
 /** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
 async function openTargets(
-  { nodeId, dataDir, dial, grants, local, bounds, founders }:
+  { nodeId, dataDir, dial, grants, guard, local, bounds, founders }:
     ResolvedRouterOptions,
   node: StartedNode,
   started: StartedParts,
@@ -307,7 +307,7 @@ async function openTargets(
     ChannelPool.forServices({
       connectTimeoutMs: serviceConnectTimeoutMs,
       ...dial,
-    }),
+    }, guard.plaintextRule),
   );
   const outlets = await PulledStages.open(nodeId, dataDir);
   const workers = started.add(
@@ -337,6 +337,7 @@ async function openTargets(
     nodeId,
     dataDir,
     grants,
+    tls: dial.tls,
     readSecrets: (written: Readonly<Record<string, string>>) =>
       functionSecrets(written, grants),
     readConfig: (written: ConfigPieces) => configValues(written, grants),

@@ -13,7 +13,7 @@ import type { StartedNode } from "./start_node.ts";
 import type { StartedRecords } from "./start_records.ts";
 
 export async function startServices(
-  { dataDir, dial, local }: ResolvedRouterOptions,
+  { dataDir, dial, guard, local }: ResolvedRouterOptions,
   node: StartedNode,
   records: StartedRecords,
   reachable: ReachablePort,
@@ -23,6 +23,7 @@ export async function startServices(
   return new PublicServices({
     ...node,
     ...records,
+    plaintextRule: guard.plaintextRule,
     replays: new LetterReplays(state, flow),
     setAside: (...call) => setAside({ ...node, flow, dial }, ...call),
     tails: new TailHandler(flow.taps, node, dial),

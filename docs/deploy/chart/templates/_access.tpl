@@ -45,13 +45,14 @@ certificate, and macOS and iOS refuse one that is valid for more than 825 days.
 {{- end }}
 {{- end }}
 
-{{/* Writes a new authority, the certificates of routers and sidecars, and the time into the dictionary `data`. */}}
+{{/* Writes a new authority, the certificates of routers, sidecars and services, and the time into the dictionary `data`. */}}
 {{- define "conveyor.setCertificates" }}
-{{- /* Routers and clients know the names in these three certificates. */}}
+{{- /* Routers and clients know the names in these four certificates. */}}
 {{- $authority := genCA "Conveyor authority" 3650 }}
 {{- include "conveyor.setRouterCertificate" (dict "root" .root "data" .data "authority" $authority) }}
 {{- $sidecar := genSignedCert "conveyor-sidecar" (list "127.0.0.1" "::1") (list "conveyor-sidecar" "localhost") 3650 $authority }}
-{{- range $key, $text := dict "ca.key" $authority.Key "sidecar.crt" $sidecar.Cert "sidecar.key" $sidecar.Key "created" (unixEpoch now) }}
+{{- $service := genSignedCert "conveyor-service" nil (list "conveyor-service") 3650 $authority }}
+{{- range $key, $text := dict "ca.key" $authority.Key "sidecar.crt" $sidecar.Cert "sidecar.key" $sidecar.Key "service.crt" $service.Cert "service.key" $service.Key "created" (unixEpoch now) }}
   {{- $_ := set $.data $key (b64enc $text) }}
 {{- end }}
 {{- end }}
@@ -67,6 +68,12 @@ upgrade writes a new certificate into a second one. A stored Secret can lack `cr
 {{- if and $created (gt (sub (unixEpoch now) $created) $yearSeconds) }}{{ include "conveyor.name" . }}-renewed
 {{- else }}{{ $first }}
 {{- end }}
+{{- end }}
+
+{{/* Not empty if the stored Secret has no certificate for services. It is immutable, and can lack the key to issue one. */}}
+{{- define "conveyor.lacksServiceCertificate" -}}
+{{- $stored := (lookup "v1" "Secret" .Release.Namespace (include "conveyor.certificatesSecret" .)).data }}
+{{- if and $stored (not (hasKey $stored "service.crt")) }}true{{ end }}
 {{- end }}
 
 {{/*

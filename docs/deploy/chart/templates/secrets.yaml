@@ -2,6 +2,7 @@
 {{- include "conveyor.check" . }}
 {{- $app := include "conveyor.name" . }}
 {{- $certificates := dict }}
+{{- $serviceToken := "" }}
 {{- if eq (include "conveyor.tls" .) "generated" }}
 {{- $name := include "conveyor.certificatesSecret" . }}
 {{- $certificates = (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
@@ -49,6 +50,7 @@ data:
   {{- end }}
   {{- $_ := set $data "tokens" (b64enc $file) }}
 {{- end }}
+{{- $serviceToken = $data.service }}
 ---
 # `helm template` cannot read the cluster, and draws new tokens each time. The Secret is immutable,
 # so Kubernetes refuses them, and no client is locked out. If you apply rendered files, set access.secret.
@@ -112,4 +114,20 @@ data:
   ca.pem: {{ get . "ca.crt" }}
   {{- end }}
 {{- end }}
+{{- end }}
+{{- if hasKey $certificates "service.crt" }}
+---
+# The access folder of a service.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $app }}-service-access
+  labels: { app: {{ $app }} }
+data:
+  {{- with $serviceToken }}
+  token: {{ . }}
+  {{- end }}
+  ca.pem: {{ get $certificates "ca.crt" }}
+  cert.pem: {{ get $certificates "service.crt" }}
+  key.pem: {{ get $certificates "service.key" }}
 {{- end }}

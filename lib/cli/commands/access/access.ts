@@ -19,6 +19,9 @@ export async function init(call: Call): Promise<void> {
     `  copy ${join(directory, "sidecars")} to each sidecar, as ./access`,
   );
   call.say(
+    `  copy ${join(directory, "services")} to each service, as ./access`,
+  );
+  call.say(
     `  keep ${
       join(directory, "operator")
     }: it may do everything, and signs certificates`,

@@ -8,6 +8,7 @@ import { systemClock } from "../../../base/clock.ts";
 import {
   authorityName,
   routerName,
+  serviceName,
 } from "../../../core/net/tls/server_names.ts";
 
 /** A certificate and its private key, as PEM. */
@@ -51,7 +52,10 @@ export async function newAuthority(): Promise<KeyPair> {
   return await pairOf(certificate, key);
 }
 
-/** A certificate for a client. With `hosts`, which are names or IP addresses, it serves too. */
+/**
+ * A certificate for a client. With `hosts`, which are names or IP addresses, it serves too. That of the services only
+ * serves, so a server in any language keeps services out if it asks for a certificate of the authority.
+ */
 export async function issued(
   authority: KeyPair,
   name: string,
@@ -63,7 +67,9 @@ export async function issued(
   const days = name === routerName ? routerCertificateDays : certificateDays;
   const { certificate, key } = await unsigned(name, days);
   certificate.issuer = issuer.subject;
-  const keyPurposes = [clientAuthId, ...hosts.length > 0 ? [serverAuthId] : []];
+  const keyPurposes = name === serviceName
+    ? [serverAuthId]
+    : [clientAuthId, ...hosts.length > 0 ? [serverAuthId] : []];
   const names = [...new Set([name, ...hosts])].map(generalName);
   const issuerId = new pki.AuthorityKeyIdentifier({
     keyIdentifier: await keyId(issuer),

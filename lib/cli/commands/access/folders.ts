@@ -1,5 +1,6 @@
 /** Writes the access folders, which lib/core/net/access/access_folder.ts describes. Only their owner can read them. */
 import {
+  appendFileSync,
   existsSync,
   lstatSync,
   mkdirSync,
@@ -19,11 +20,17 @@ import {
   filesIn,
   type FolderRole,
   hasFile,
+  isOfServices,
 } from "../../../core/net/access/access_folder.ts";
 import type { Role } from "../../../core/net/access/roles.ts";
 import { newToken, tokenLine } from "../../../core/net/access/tokens_file.ts";
 import { requireKeyPair } from "../../../core/net/runtime/pem.ts";
-import { routerName, sidecarName } from "../../../core/net/tls/server_names.ts";
+import {
+  operatorName,
+  routerName,
+  serviceName,
+  sidecarName,
+} from "../../../core/net/tls/server_names.ts";
 import { hostsOf, issued, type KeyPair, newAuthority } from "./certificates.ts";
 
 interface Holder {
@@ -33,13 +40,22 @@ interface Holder {
   readonly name: string;
 }
 
+const services: Holder = {
+  folder: "services",
+  role: "service",
+  name: serviceName,
+};
 const holders: readonly Holder[] = [
   { folder: "routers", role: "node", name: routerName },
   { folder: "sidecars", role: "sidecar", name: sidecarName },
-  { folder: "operator", role: "operator", name: "conveyor-operator" },
+  services,
+  { folder: "operator", role: "operator", name: operatorName },
 ];
 
-/** With these, any client on a server's own machine needs only the authority. */
+/** The folders of the processes that check tokens. They have the tokens file. */
+const checking: readonly FolderRole[] = ["routers", "sidecars"];
+
+/** With these, any client on a server's own machine needs only the authority. A service would pass for a router there. */
 const loopbackHosts = ["localhost", "127.0.0.1", "::1"];
 
 /** Creates all folders at once, so that a kill leaves none. `hosts` are further names of the routers. */
@@ -63,12 +79,13 @@ export async function createFolders(
     }
     rmSync(part, { recursive: true, force: true });
     for (const holder of drawn) {
-      mkdirSync(join(part, holder.folder), { recursive: true, mode: 0o700 });
-      const files = filesIn(join(part, holder.folder));
-      writePrivate(files.token, `${holder.token}\n`);
-      writePrivate(files.ca, authority.cert);
+      const files = newFolder(
+        join(part, holder.folder),
+        holder.token,
+        authority,
+      );
       if (holder.role === "operator") writePrivate(files.caKey, authority.key);
-      else writePrivate(files.tokens, tokens);
+      if (checking.includes(holder.folder)) writePrivate(files.tokens, tokens);
       await writeCertificate(files, authority, holder, hosts);
     }
     // The folder often lies beside pipeline files, which are in Git.
@@ -77,7 +94,7 @@ export async function createFolders(
   });
 }
 
-/** Replaces each certificate and its key. The authority, the tokens and the routers' hosts stay. */
+/** Replaces each certificate and its key. The authority, the tokens and the routers' hosts stay. A missing folder of the services is added. */
 export async function renewFolders(
   directory: string,
   hosts: readonly string[],
@@ -87,12 +104,12 @@ export async function renewFolders(
   await inOwnWords("renew", directory, async () => {
     const { ca, caKey } = filesOf("operator");
     if (
-      ![caKey, ...holders.map(({ folder }) => filesOf(folder).cert)].every(
+      ![caKey, ...checking.map((folder) => filesOf(folder).cert)].every(
         hasFile,
       )
     ) {
       throw new Error(
-        'it lacks some of the three folders. Run this command where "conveyor access init" has run',
+        'it lacks the folder of the routers, the sidecars or the operator. Run this command where "conveyor access init" has run',
       );
     }
     const authority = {
@@ -100,6 +117,9 @@ export async function renewFolders(
       key: readFileSync(caKey, "utf8"),
     };
     requireKeyPair("authority", authority.cert, authority.key);
+    if (!isOfServices(filesOf("services"))) {
+      await addServices(directory, authority);
+    }
     const before = hostsOf(readFileSync(filesOf("routers").cert, "utf8"));
     for (const holder of holders) {
       await writeCertificate(filesOf(holder.folder), authority, holder, [
@@ -110,14 +130,52 @@ export async function renewFolders(
   });
 }
 
+/** The folder comes last, so that a kill leaves none whose token the routers lack. */
+async function addServices(
+  directory: string,
+  authority: KeyPair,
+): Promise<void> {
+  const target = join(directory, services.folder), part = `${target}.part`;
+  if (existsSync(target) && readdirSync(target).length > 0) {
+    throw new Error(
+      `${
+        quote(target)
+      } has other files, and the folder of the services needs that name. Rename it`,
+    );
+  }
+  const token = newToken();
+  rmSync(part, { recursive: true, force: true });
+  const files = newFolder(part, token, authority);
+  await writeCertificate(files, authority, services, []);
+  const line = tokenLine(token, { role: services.role, name: services.folder });
+  for (const folder of checking) {
+    const { tokens } = filesIn(join(directory, folder));
+    const gap = /[^\n]$/.test(readFileSync(tokens, "utf8")) ? "\n" : "";
+    appendFileSync(tokens, gap + line, { flush: true });
+  }
+  renameSync(part, target);
+}
+
+function newFolder(
+  folder: string,
+  token: string,
+  authority: KeyPair,
+): AccessFolder {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const files = filesIn(folder);
+  writePrivate(files.token, `${token}\n`);
+  writePrivate(files.ca, authority.cert);
+  return files;
+}
+
 async function writeCertificate(
   files: AccessFolder,
   authority: KeyPair,
-  { role, name }: Holder,
+  { folder, role, name }: Holder,
   routerHosts: readonly string[],
 ): Promise<void> {
   const hosts = [
-    ...role === "operator" ? [] : loopbackHosts,
+    ...checking.includes(folder) ? loopbackHosts : [],
     ...role === "node" ? routerHosts : [],
   ];
   const { cert, key } = await issued(authority, name, hosts);

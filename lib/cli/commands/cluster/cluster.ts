@@ -1,5 +1,9 @@
 /** The commands for the services and nodes of a cluster. */
-import { routerUrl } from "../../../base/address_forms.ts";
+import {
+  hostInUrl,
+  isLoopback,
+  routerUrl,
+} from "../../../base/address_forms.ts";
 import {
   asConveyorError,
   Code,
@@ -49,10 +53,17 @@ export async function services({ session, show }: Call): Promise<void> {
     includePods: true,
   });
   const forms = found.map((each) => writeForm(serviceType, each, true));
-  const columns: readonly Column[] = found.some(({ load }) => load)
-    ? [...serviceColumns, ["LOAD", loadText]]
-    : serviceColumns;
+  const columns = [...serviceColumns];
+  if (forms.some(tlsText)) columns.push(["TLS", tlsText]);
+  if (found.some(({ load }) => load)) columns.push(["LOAD", loadText]);
   show({ forms, table: () => rowsOf(columns, forms) });
+}
+
+/** Empty for plain text on loopback, which no other machine sees. */
+function tlsText(form: Form): string {
+  if (fieldAt(form, "endpoint.use_tls")) return "yes";
+  const host = fieldAt(form, "endpoint.host");
+  return !host || isLoopback(hostInUrl(`${host}`)) ? "" : "no";
 }
 
 function loadText(form: Form): string {

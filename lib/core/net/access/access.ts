@@ -38,6 +38,8 @@ export interface AccessOptions {
   readonly tokensDisabled?: boolean;
   /** True to serve other machines without TLS: for a closed network or a mesh. @default false */
   readonly tlsDisabled?: boolean;
+  /** True to call services and sidecars beyond loopback without TLS, although this process has TLS. @default false */
+  readonly plaintextServices?: boolean;
 }
 
 export const accessNames: readonly string[] = optionNames<AccessOptions>({
@@ -47,6 +49,7 @@ export const accessNames: readonly string[] = optionNames<AccessOptions>({
   nodeToken: true,
   tokensDisabled: true,
   tlsDisabled: true,
+  plaintextServices: true,
 });
 
 /** The credentials of a caller. */

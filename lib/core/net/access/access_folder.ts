@@ -3,19 +3,22 @@
  *
  *   access/routers    token  cert.pem  key.pem  ca.pem  tokens
  *   access/sidecars   token  cert.pem  key.pem  ca.pem  tokens
+ *   access/services   token  cert.pem  key.pem  ca.pem
  *   access/operator   token  cert.pem  key.pem  ca.pem  ca-key.pem
  *
- * On other machines, `access` is a copy of one of the three.
+ * On other machines, `access` is a copy of one of the four.
  */
-import { statSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { invalidArgument } from "../../../base/errors.ts";
 import { processPermits } from "../../../base/permissions.ts";
 import { systemCodeOf, systemReasonOf } from "../../../base/platform.ts";
+import { serviceName } from "../tls/server_names.ts";
 
 export const accessDirDefault = "./access";
 
-const folderRoles = ["routers", "sidecars", "operator"] as const;
+const folderRoles = ["routers", "sidecars", "services", "operator"] as const;
 export type FolderRole = typeof folderRoles[number];
 
 const accessFiles = {
@@ -61,8 +64,20 @@ export function foundFolder(
   role: FolderRole,
   directory: string = accessDirDefault,
 ): AccessFolder | undefined {
-  return [join(directory, role), directory].map(filesIn)
+  return placesOf(role, directory)
     .find(({ token, ca }) => hasFile(token) && hasFile(ca));
+}
+
+/** Where the folder of `role` can be: in `directory`, or in its place. */
+export function placesOf(role: FolderRole, directory: string): AccessFolder[] {
+  return [join(directory, role), directory].map(filesIn);
+}
+
+/** True if the folder has the certificate of the services. */
+export function isOfServices({ cert }: AccessFolder): boolean {
+  if (!hasFile(cert)) return false;
+  const { subject } = new X509Certificate(readFileSync(cert));
+  return subject === `CN=${serviceName}`;
 }
 
 /** Throws InvalidArgument if the system refuses the look, because a router must not then run without its tokens. */

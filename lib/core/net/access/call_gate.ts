@@ -4,7 +4,6 @@
  * the tokens change, and when a pipeline is renamed.
  */
 import { plainClient } from "../../../base/address_forms.ts";
-import type { PeerCertificate } from "node:tls";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { beyondLimitsKey } from "../../../base/metadata_keys.ts";
 import { PassingMap } from "../../../base/passing_map.ts";
@@ -18,6 +17,7 @@ import { wordFilterAt } from "./answer_words.ts";
 import { Reach } from "./reach.ts";
 import type { Caller } from "./tokens_file.ts";
 import { permittedAt } from "./method_roles.ts";
+import { certificateNamesOf } from "../tls/certificate_names.ts";
 import { replaceMethod } from "../runtime/replace_method.ts";
 
 type Call = grpc.ServerInterceptingCallInterface;
@@ -226,24 +226,4 @@ function credentialsOf(call: Call, metadata: grpc.Metadata): Credentials {
     authorization: metadata.get("authorization")[0]?.toString(),
     certificateNames: () => certificateNamesOf(call),
   };
-}
-
-/** Reading a certificate takes longer than a call, so the names are kept for each connection. */
-const namesBySession = new WeakMap<object, readonly string[]>();
-
-function certificateNamesOf(call: Call): readonly string[] {
-  const session = (call as { stream?: { session?: object } }).stream?.session;
-  const names = namesBySession.get(session ?? call) ??
-    namesIn(call.getAuthContext().sslPeerCertificate);
-  namesBySession.set(session ?? call, names);
-  return names;
-}
-
-/** The common name, and then the DNS names and URIs. */
-function namesIn(certificate: PeerCertificate | undefined): readonly string[] {
-  const alternatives = certificate?.subjectaltname?.split(", ") ?? [];
-  return [
-    certificate?.subject?.CN ?? [],
-    alternatives.flatMap((name) => /^(?:DNS|URI):(.+)/.exec(name)?.[1] ?? []),
-  ].flat();
 }

@@ -21,6 +21,7 @@ export interface ProtectingSettings {
     readonly tokens?: unknown;
     readonly tokensDisabled?: boolean;
     readonly tlsDisabled?: boolean;
+    readonly plaintextServices?: boolean;
   };
 }
 

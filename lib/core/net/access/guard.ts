@@ -6,7 +6,7 @@ import { isLocalAddress } from "../../../base/address_forms.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { notAccepted } from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
-import { requiredObject } from "../../../base/options.ts";
+import { booleanOption, requiredObject } from "../../../base/options.ts";
 import {
   type HttpContent,
   HttpServer,
@@ -46,6 +46,7 @@ import {
   type Protection,
   protectionOf,
 } from "./exposure.ts";
+import { type PlaintextRule, plaintextRuleOf } from "./plaintext_services.ts";
 import { refuseUnknownOptions } from "../../../base/unknown_options.ts";
 
 /** New certificates and tokens for a running router or sidecar. An absent item stays as it is. */
@@ -74,6 +75,7 @@ export class Guard {
   /** Always has the current certificate and token, also in a shallow copy. */
   readonly dial: Dial;
   readonly protection: Protection;
+  readonly plaintextRule: PlaintextRule;
   readonly #gate: CallGate | undefined;
   readonly #servers: (RpcServer | HttpServer)[] = [];
   #grpc: RpcServerOptions;
@@ -93,6 +95,8 @@ export class Guard {
     waiverOption("tlsDisabled", access, { "tls.cert": grpc.tls });
     if (access?.nodeToken !== undefined) this.#setNodeToken(access.nodeToken);
     this.protection = protectionOf({ grpc, ...access && { access } });
+    booleanOption("access.plaintextServices", access?.plaintextServices, false);
+    this.plaintextRule = plaintextRuleOf({ grpc, ...access && { access } });
     this.#grpc = grpc;
     this.#dialTls = dialTls;
     this.dial = {

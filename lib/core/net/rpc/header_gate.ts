@@ -2,6 +2,7 @@
 import type { Code } from "../../../base/errors.ts";
 import type { grpc } from "../runtime/grpc.ts";
 import { replaceMethod } from "../runtime/replace_method.ts";
+import { certificateNamesOf } from "../tls/certificate_names.ts";
 
 export interface ArrivedCall {
   readonly path: string;
@@ -9,6 +10,8 @@ export interface ArrivedCall {
   readonly peer: string;
   /** The first value of a header. */
   header(name: string): string | undefined;
+  /** The names in the caller's verified certificate. */
+  readonly certificateNames: () => readonly string[];
 }
 
 export interface Refusal {
@@ -31,6 +34,7 @@ export function headerGate(
             path,
             peer: call.getPeer(),
             header: (name) => headers.get(name)[0]?.toString(),
+            certificateNames: () => certificateNamesOf(call),
           });
           if (!refusal) return listener.onReceiveMetadata(headers);
           const code = refusal.code as number;

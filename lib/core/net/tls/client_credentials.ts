@@ -12,7 +12,7 @@ import { withoutIpServerName } from "../runtime/address_credentials.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { certificateFault } from "./certificate_fault.ts";
 import { clientPlain, reasonAtClient, serverPlain } from "./refusal_reasons.ts";
-import { identityFault } from "./server_names.ts";
+import { identityFault, type WantedServer } from "./server_names.ts";
 
 /** The checked PEM texts of a client. */
 export interface ClientPem {
@@ -31,7 +31,7 @@ const alertBytes = 7;
 
 export class ClientCredentials extends grpc.ChannelCredentials {
   readonly #read: () => Promise<ClientPem | undefined>;
-  readonly #isToSidecar: boolean;
+  readonly #wanted: WantedServer;
   #pem: ClientPem | undefined;
   #refusal: Problem | undefined;
   #isRefused = false;
@@ -42,10 +42,10 @@ export class ClientCredentials extends grpc.ChannelCredentials {
   constructor(
     pem: ClientPem | undefined,
     read: () => Promise<ClientPem | undefined>,
-    isToSidecar = false,
+    wanted: WantedServer = "router",
   ) {
     super();
-    this.#isToSidecar = isToSidecar;
+    this.#wanted = wanted;
     this.#pem = pem;
     this.#read = read;
   }
@@ -97,7 +97,7 @@ export class ClientCredentials extends grpc.ChannelCredentials {
     const secure = await withoutIpServerName(
       grpc.credentials.createSsl(bufferOf(ca), bufferOf(key), bufferOf(cert), {
         checkServerIdentity: (host, certificate) =>
-          identityFault(host, certificate, this.#isToSidecar),
+          identityFault(host, certificate, this.#wanted),
       }),
     )._createSecureConnector(...args).connect(plain).catch((error) => {
       const reason = reasonOf(error);

@@ -29,6 +29,7 @@ import {
 import {
   bareHost,
   dialledHostForm,
+  endpointUrl,
   formOption,
 } from "../../../base/address_forms.ts";
 import { invalidArgument } from "../../../base/errors.ts";
@@ -43,6 +44,11 @@ import { checkedService } from "../../../core/cluster/state/service_rules.ts";
 import { healthOf } from "../../../core/cluster/state/listings.ts";
 import type { ServiceQuery } from "../../../core/cluster/state/services.ts";
 import type { RegisteredService } from "../../../core/cluster/state/types.ts";
+import {
+  allowsPlaintext,
+  type PlaintextRule,
+  requireNoPlaintext,
+} from "../../../core/net/access/plaintext_services.ts";
 import type { CallContext, Handlers } from "../../../core/net/rpc/handler.ts";
 import { listedPodServices } from "../../replicas/pod_directory.ts";
 import { leaseTtlOf } from "../lease_ttl.ts";
@@ -69,12 +75,15 @@ export class RegistryHandler implements RegistryHandlers {
   readonly #leases: LeaseKeeper;
   readonly #activity: ServiceActivity;
   readonly #heartbeats: ServiceHeartbeats;
+  readonly #plaintextRule: PlaintextRule;
 
   constructor(
     replicated: ReplicatedState,
     leases: LeaseKeeper,
     activity: ServiceActivity,
+    plaintextRule: PlaintextRule = allowsPlaintext,
   ) {
+    this.#plaintextRule = plaintextRule;
     this.#replicated = replicated;
     this.#leases = leases;
     this.#activity = activity;
@@ -93,6 +102,10 @@ export class RegistryHandler implements RegistryHandlers {
     const registrationId = nameFrom(requestId);
     const leaseId = `lease-${registrationId}`;
     const action = `register service "${serviceId}"`;
+    requireNoPlaintext(
+      action,
+      endpoint && this.#plaintextRule(endpointUrl(endpoint), "service"),
+    );
     const service: ServiceEntry = {
       identity,
       endpoint,

@@ -31,6 +31,11 @@ import type {
 } from "../../../core/cluster/state/assignments.ts";
 import { reachOfSidecar } from "../../../core/cluster/state/sidecar_reach.ts";
 import type { StateEvent } from "../../../core/cluster/state/types.ts";
+import {
+  allowsPlaintext,
+  type PlaintextRule,
+  requireNoPlaintext,
+} from "../../../core/net/access/plaintext_services.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
 import { configForPods } from "../../../pipelines/plan/pod_stages.ts";
 import { configOf } from "../../../pipelines/plan/stored_plan.ts";
@@ -56,8 +61,14 @@ interface Receiver {
 export class SidecarHandler {
   readonly #replicated: ReplicatedState;
   readonly #leases: LeaseKeeper;
+  readonly #plaintextRule: PlaintextRule;
 
-  constructor(replicated: ReplicatedState, leases: LeaseKeeper) {
+  constructor(
+    replicated: ReplicatedState,
+    leases: LeaseKeeper,
+    plaintextRule: PlaintextRule = allowsPlaintext,
+  ) {
+    this.#plaintextRule = plaintextRule;
     this.#replicated = replicated;
     this.#leases = leases;
   }
@@ -70,6 +81,10 @@ export class SidecarHandler {
     const sidecar = sidecarOf(request, nameFrom(requestId), reach);
     const { sidecarId, registrationId, leaseTtlMs } = sidecar;
     const action = `register sidecar "${sidecarId}"`;
+    requireNoPlaintext(
+      action,
+      this.#plaintextRule(sidecar.endpoint, "sidecar"),
+    );
     await this.#replicated.change(
       action,
       { registerSidecar: { sidecar } },

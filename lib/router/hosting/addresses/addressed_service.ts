@@ -28,6 +28,11 @@ import {
   usable,
   type Verdict,
 } from "./replica_health.ts";
+import type { ClientTlsOptions } from "../../../core/net/channel_options.ts";
+import {
+  serviceName,
+  wantedServer,
+} from "../../../core/net/tls/server_names.ts";
 import { healthAt } from "./service_health.ts";
 import { replicaUrls, type ServiceTarget, targetOf } from "./service_target.ts";
 import { HiddenTokens, HidingPool } from "./hidden_tokens.ts";
@@ -42,6 +47,8 @@ const addressIdleMs = 60_000;
 
 export interface AddressHost {
   readonly grants: Grants;
+  /** The certificate and the authority of this process. @default those of the operator in ./access */
+  readonly tls?: ClientTlsOptions | undefined;
   /** @default that of a channel */
   readonly messageBytesMax?: number;
 }
@@ -201,7 +208,11 @@ export class AddressedService {
 
   async #findMembers(): Promise<void> {
     const before = this.#target;
-    const target = await targetOf(this.#address, this.#host.grants);
+    const target = await targetOf(
+      this.#address,
+      this.#host.grants,
+      this.#host.tls,
+    );
     const urls = await this.#resolve(target.url);
     const isSame = target.url === before?.url &&
       JSON.stringify(target.tls) === JSON.stringify(before.tls);
@@ -225,6 +236,7 @@ export class AddressedService {
     const newPool = () =>
       new HidingPool(this.tokens.hide, {
         connectTimeoutMs: serviceConnectTimeoutMs,
+        ...tls.serverName === serviceName && { [wantedServer]: "address" },
         tls: { ...byName && { serverName: byName.hostname }, ...tls },
         ...byName && { authority: byName.host },
         ...token !== undefined && { bearerToken: () => this.#target!.token! },

@@ -1,6 +1,7 @@
 /** Keeps the token of a stage out of the errors of its service, which can quote the token that it refuses. */
 import { hideInError, secretHider } from "../../../base/secret_hider.ts";
 import type { ConnectOptions } from "../../../core/net/channel_options.ts";
+import type { WantingDial } from "../../../core/net/tls/server_names.ts";
 import { ChannelPool } from "../../../core/net/channel_pool.ts";
 
 /** The latest tokens of an address that its errors hide. An older one has long been replaced. */
@@ -32,7 +33,7 @@ export class HiddenTokens {
 export class HidingPool extends ChannelPool {
   readonly #hide: Hide;
 
-  constructor(hide: Hide, options: ConnectOptions) {
+  constructor(hide: Hide, options: ConnectOptions & WantingDial) {
     super(options);
     this.#hide = hide;
   }

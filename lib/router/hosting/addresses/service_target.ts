@@ -3,6 +3,7 @@ import type { ServiceAddress } from "../../../../proto/messages/router.ts";
 import { hostInUrl } from "../../../base/address_forms.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { forbiddenAddress } from "../../../base/permissions.ts";
+import { foundFolder } from "../../../core/net/access/access_folder.ts";
 import { parseAddress } from "../../../core/net/address.ts";
 import {
   type ClientTlsOptions,
@@ -13,6 +14,7 @@ import {
   requireCertificates,
   requireKeyPair,
 } from "../../../core/net/runtime/pem.ts";
+import { serviceName } from "../../../core/net/tls/server_names.ts";
 import type { Grants } from "../stages/grants.ts";
 import { functionSecrets } from "../stages/secrets.ts";
 import { replicasMax } from "./limits.ts";
@@ -24,10 +26,14 @@ export interface ServiceTarget {
   readonly tls: ClientTlsOptions;
 }
 
-/** Rejects with PermissionDenied, FailedPrecondition or InvalidArgument if the router cannot use the address. */
+/**
+ * Rejects with PermissionDenied, FailedPrecondition or InvalidArgument if the router cannot use the address. Only a
+ * service with the certificate of `access/services` gets to see `ownTls`.
+ */
 export async function targetOf(
   address: ServiceAddress,
   grants: Grants,
+  ownTls?: ClientTlsOptions,
 ): Promise<ServiceTarget> {
   const written = Object.entries({
     url: address.url,
@@ -56,11 +62,20 @@ export async function targetOf(
   }
   if (tls.ca !== undefined) requireCertificates("tls.ca", tls.ca);
   if (tls.cert !== undefined) requireKeyPair("tls", tls.cert, tls.key ?? "");
+  const isOurs = tls.serverName === serviceName &&
+    tls.ca === undefined && tls.cert === undefined;
   return {
     url,
-    tls,
+    tls: isOurs ? { ...ownTls ?? operatorTls(), ...tls } : tls,
     token: token === undefined ? token : requireToken(token, "token"),
   };
+}
+
+/** For `run`, `test` and `once`, which have no certificate of a router. */
+function operatorTls(): ClientTlsOptions {
+  const files = foundFolder("operator");
+  if (files === undefined) return {};
+  return { caFile: files.ca, certFile: files.cert, keyFile: files.key };
 }
 
 /** One URL for each address of the host. Rejects with Unavailable if it has none. */

@@ -148,9 +148,9 @@ async function checkStage(
 
 async function checkAddress(
   stage: AddressStage,
-  { grants }: ConnectorHost,
+  { grants, tls }: ConnectorHost,
 ): Promise<void> {
-  const service = new AddressedService(stage, { grants });
+  const service = new AddressedService(stage, { grants, tls });
   await service.found;
   await service.close();
   if (service.absence) throw service.absence;

@@ -58,6 +58,7 @@ import {
   groupOf,
   type Tenant,
 } from "./connector_workers.ts";
+import type { ClientTlsOptions } from "../../../core/net/channel_options.ts";
 import type { Grants } from "./grants.ts";
 import type { LeftOutTracker } from "./left_out_tracker.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
@@ -78,6 +79,8 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly nodeId: number;
   readonly dataDir?: string;
   readonly grants: Grants;
+  /** The router's own certificate and authority. */
+  readonly tls?: ClientTlsOptions | undefined;
   readonly cursors: CursorStore;
   readonly gaps: ReplicatedGaps;
   readonly memoryOf: (stage: StageName) => Required<StageMemory>;

@@ -17,9 +17,10 @@ import {
   renewFolders,
 } from "../../../../../lib/cli/commands/access/folders.ts";
 import { OperatorFolder } from "../../../../../lib/cli/operator_folder.ts";
+import { tokenLine } from "../../../../../lib/core/net/access/tokens_file.ts";
 import { Channel } from "../../../../../lib/core/net/channel.ts";
 import { RpcServer } from "../../../../../lib/core/net/rpc/server.ts";
-import { callsSidecar } from "../../../../../lib/core/net/tls/server_names.ts";
+import { wantedServer } from "../../../../../lib/core/net/tls/server_names.ts";
 import { ctl } from "../../../../fixtures/process/ctl.ts";
 import { inFolder } from "../../../../fixtures/process/in_folder.ts";
 
@@ -43,9 +44,9 @@ Deno.test("each role gets private files, and only the operator the authority's k
     const own = ["ca.pem", "cert.pem", "key.pem", "token"];
     assertEquals(Object.keys(texts).sort(), [
       ...["ca-key.pem", ...own].map((name) => `operator/${name}`),
-      ...["routers", "sidecars"].flatMap((role) =>
-        [...own, "tokens"].map((name) => `${role}/${name}`)
-      ),
+      ...[...own, "tokens"].map((name) => `routers/${name}`),
+      ...own.map((name) => `services/${name}`),
+      ...[...own, "tokens"].map((name) => `sidecars/${name}`),
     ]);
     for (
       const name of Deno.build.os === "windows"
@@ -105,6 +106,30 @@ Deno.test("a renewal changes only certificates and their keys, and keeps the hos
     assertStringIncludes(stderr, '"--host": must list names');
   }));
 
+Deno.test("a renewal adds the folder of the services once, and overwrites no other files", () =>
+  inFolder(async (folder) => {
+    const directory = `${folder}/access`, services = `${directory}/services`;
+    await createFolders(directory, []);
+    Deno.removeSync(services, { recursive: true });
+    Deno.mkdirSync(services);
+    Deno.writeTextFileSync(`${services}/key.pem`, "mine");
+    const before = textsIn(directory);
+    await assertRejects(() => renewFolders(directory, []), Error, "Rename it");
+    assertEquals(textsIn(directory), before);
+    Deno.renameSync(services, `${directory}/mine`);
+    await renewFolders(directory, []);
+    await renewFolders(directory, []);
+    const after = textsIn(directory);
+    const line = tokenLine(after["services/token"].trim(), {
+      role: "service",
+      name: "services",
+    });
+    for (const name of ["routers/tokens", "sidecars/tokens"]) {
+      assertEquals(after[name], before[name] + line);
+    }
+    assertEquals(hostsOf(after["services/cert.pem"]), ["conveyor-service"]);
+  }));
+
 Deno.test("the routers' certificate is short enough for Safari, also after a renewal", () =>
   inFolder(async (folder) => {
     const directory = `${folder}/access`;
@@ -132,7 +157,7 @@ Deno.test("a client takes the name conveyor only from its own authority, and a s
     return await Channel.connect(url, { tls: { ca: ours.cert }, ...more })
       .then((channel) => channel.close().then(() => true), () => false);
   };
-  const toSidecar = { [callsSidecar]: true };
+  const toSidecar = { [wantedServer]: "sidecar" };
   assertEquals([
     await accepts(ours, "conveyor"),
     await accepts(ours, "conveyor-sidecar", toSidecar),

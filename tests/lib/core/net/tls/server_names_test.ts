@@ -10,7 +10,7 @@ Deno.test("a certificate of any other authority needs the host, also if it has t
       issuer: { CN: issuer },
       subject: {},
       subjectaltname: "DNS:conveyor, DNS:a",
-    }, true);
+    }, "sidecar");
   assertEquals(
     [
       isAccepted(authorityName, "b"),

@@ -1,0 +1,45 @@
+// Pure
+/** Decides which services and sidecars a process with TLS does not call, because their records would cross a network in plain text. */
+import { isLocalUrl } from "../../../base/address_forms.ts";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import type { ProtectingSettings } from "./exposure.ts";
+
+/** Says why `url` gets no record. Undefined if it may get records. */
+export type PlaintextRule = (
+  url: string,
+  callee: "service" | "sidecar",
+) => string | undefined;
+
+export const allowsPlaintext: PlaintextRule = () => undefined;
+
+const folders = { service: "services", sidecar: "sidecars" } as const;
+
+export function plaintextRuleOf(
+  { grpc, access }: ProtectingSettings,
+): PlaintextRule {
+  const isWaived = grpc?.tls === undefined || access?.plaintextServices;
+  return isWaived ? allowsPlaintext : plaintextFault;
+}
+
+function plaintextFault(
+  ...[url, callee]: Parameters<PlaintextRule>
+): string | undefined {
+  const isPlain = URL.parse(url)?.protocol === "http:";
+  if (!isPlain || isLocalUrl(url)) return undefined;
+  return `${quote(url)} is beyond loopback, which needs TLS. ` +
+    `Copy access/${folders[callee]} to the ${callee} as ./access. ` +
+    '"conveyor access renew" writes that folder. In a closed network, ' +
+    "give routers and sidecars CONVEYOR_PLAINTEXT_SERVICES=allowed instead";
+}
+
+/** Throws FailedPrecondition if the rule has found a fault. */
+export function requireNoPlaintext(
+  action: string,
+  fault: string | undefined,
+): void {
+  if (fault === undefined) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot ${action}: ${fault}`,
+  );
+}
