@@ -63,7 +63,7 @@ export const dashboardMutants: readonly Mutant[] = [
   ),
   mutant(
     "a source's token reads the cursor of a connector",
-    "integration/access/failures_marker",
+    "lib/router/handlers/checkpoint/checkpoint_handler",
     "lib/router/handlers/checkpoint/checkpoint_handler.ts",
     "!seesRecords(role) && isStageState",
     "false && isStageState",

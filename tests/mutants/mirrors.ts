@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const mirrorMutants: readonly Mutant[] = [{
   name: "a renamed column passes a mirror's mask",
-  job: "integration/mirror/new_names",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
   edits: [{
     file: "lib/connectors/shared/mirror/name_guard.ts",
     from: "if (!held && !newName) return undefined;",
