@@ -280,8 +280,10 @@ export class FileSet implements Disposable {
       if (isLate && !file.hasUnreadBytes && !file.isOverwritten) {
         open.delete(id);
         this.#done!.removed.add(file, nowMs);
-      } else if (isOver) this.#files.close(file);
-      else before += bookmarkText(file.bookmark);
+      } else if (isOver) {
+        this.#archives.remember(file);
+        this.#files.close(file);
+      } else before += bookmarkText(file.bookmark);
     }
   }
 

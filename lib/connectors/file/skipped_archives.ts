@@ -2,11 +2,14 @@
  * Decides which compressed files `follow` reads. A rotation compresses files that were read, and those stay skipped.
  *
  *   app.log.1.gz   begins as app.log.1, which is still open    skipped
+ *   app.log.2.gz   has all bytes of app.log.2, closed lately   skipped, once it is whole
  *   orders.csv.gz  begins as no open file                      read, once it is whole
  *   orders.csv.gz  was read, and has grown                     read on, once its writer pauses
  */
 import type { Log } from "../../base/log.ts";
 import { compressionOfName } from "../shared/formats/format.ts";
+import { bookmarkInCopy } from "./file_copy.ts";
+import type { Bookmark } from "./file_cursor.ts";
 import type { FileFinder } from "./file_finder.ts";
 import {
   beginsWith,
@@ -17,8 +20,20 @@ import {
 } from "./fingerprint.ts";
 import { lastRowOnceQuietMs, lastRowQuietMs } from "./limits.ts";
 import { inTurns } from "./listing.ts";
+import type { SourceFile } from "./open_binary_file.ts";
 import { OpenFile } from "./open_file.ts";
 import { stemOf } from "./path_pattern.ts";
+
+/** Rotated files that are remembered after their end. The archive of an earlier one is read. */
+const finishedFilesMax = 1_024;
+
+/** A rotated or deleted file that was read to its end. */
+interface FinishedFile {
+  readonly real: string;
+  readonly size: number;
+  readonly fingerprint: string;
+  readonly bookmark: Bookmark;
+}
 
 export class SkippedArchives {
   readonly #log: Log;
@@ -26,10 +41,20 @@ export class SkippedArchives {
   readonly #cutSizes = new WeakMap<OpenFile, number>();
   /** The files of the first cursor, by identity. An earlier read has judged the archives among them. */
   readonly #resumed: ReadonlySet<string>;
+  /** The oldest first. */
+  readonly #finished: FinishedFile[] = [];
 
   constructor(log: Log, resumed: Iterable<string>) {
     this.#resumed = new Set(resumed);
     this.#log = log;
+  }
+
+  /** Must come before a rotated or deleted file is closed. Its archive can be unfinished, or not yet begun. */
+  remember({ found: { real }, size, handle, bookmark }: SourceFile): void {
+    const fingerprint = fingerprintOf(handle);
+    if (fingerprint === undefined) return;
+    this.#finished.push({ real, size, fingerprint, bookmark });
+    if (this.#finished.length > finishedFilesMax) this.#finished.shift();
   }
 
   /** Must come before the read, which closes deleted files. */
@@ -64,10 +89,24 @@ export class SkippedArchives {
         );
       } else if (await this.#isFinished(file, nowMs)) {
         // If the archive was finished meanwhile, the next look compares its start.
-        if (file.handle.statSync().size === size) file.stopSkipping();
-        else this.#cutSizes.delete(file);
+        if (file.handle.statSync().size !== size) this.#cutSizes.delete(file);
+        else if (start && await this.#wasRead(file, start)) {
+          file.mayBeUnread = false;
+        } else file.stopSkipping();
       }
     }
+  }
+
+  /** True if the archive has the name and the content of a finished file, and no more. `start` is its fingerprint. */
+  async #wasRead({ found, handle }: OpenFile, start: string): Promise<boolean> {
+    const stem = stemOf(found.real);
+    const file = this.#finished.findLast(({ real, fingerprint }) =>
+      fingerprint === start && real.startsWith(stem)
+    );
+    if (file === undefined) return false;
+    const whole = await unpackedFingerprint(handle, Infinity);
+    return whole !== undefined && parseInt(whole) === file.size &&
+      await bookmarkInCopy(handle, found.id, file.bookmark) !== undefined;
   }
 
   /** An archive that stays cut counts too, so that its damage becomes a dead letter. */

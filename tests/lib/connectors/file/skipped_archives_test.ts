@@ -144,3 +144,31 @@ Deno.test("follow reads nothing again if many files were compressed while it was
     using next = new Follower(`${folder}/*`, source.cursor);
     assertEquals([await next.read(), next.gaps], [[], []]);
   }));
+
+Deno.test("follow skips an archive that is finished after its log was closed, unless it has other lines", async (t) => {
+  // Longer than a fingerprint.
+  const text = `${"x".repeat(999)}\n`.repeat(100);
+  const cases = [
+    ["the same lines", "app.log.1.gz", `${text}1\n`, 0],
+    ["one more line", "app.log.1.gz", `${text}1\n2\n`, 102],
+    ["another last line", "app.log.1.gz", `${text}2\n`, 101],
+    ["another name", "sales.gz", `${text}1\n`, 101],
+  ] as const;
+  for (const [what, name, content, lines] of cases) {
+    await t.step(what, () =>
+      inFolder(async (folder) => {
+        append(`${folder}/app.log`, `${text}1\n`);
+        using source = new Follower(`${folder}/*`);
+        assertEquals((await source.read()).length, 101);
+        Deno.removeSync(`${folder}/app.log`);
+        await source.read();
+        await source.read(fileQuietMs);
+        Deno.writeFileSync(`${folder}/${name}`, gzipSync(content));
+        const read = [
+          ...await source.read(fileQuietMs),
+          ...await source.read(fileQuietMs + lastRowQuietMs),
+        ];
+        assertEquals(read.length, lines);
+      }));
+  }
+});
