@@ -97,8 +97,9 @@ export function runnable({ running }: Plan): PipelineResult {
         targetKey: undefined,
       };
     }
-    // A buffer passes a late write on if it has forgotten the first copy.
-    const passesOn = hasWriter && stage.id.endsWith(writerSuffix);
+    // A buffer passes a late write on if it has forgotten the first copy. A write to the router's own file cannot be late.
+    const passesOn = hasWriter && stage.id.endsWith(writerSuffix) &&
+      !stages[stage.index]!.facts.isInDataDir;
     return passesOn ? { ...stage, targetKey: guessedKey } : stage;
   });
   return { kind: "valid", pipeline };

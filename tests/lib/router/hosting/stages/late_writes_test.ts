@@ -100,6 +100,15 @@ Deno.test("a function has a key only if it has hosts, and a buffer only before a
   ]);
 });
 
+Deno.test("a write to a buffer on disk is never late", () => {
+  const plan = planFrom(
+    { in: generated, out: topic },
+    undefined,
+    "buffer: disk",
+  );
+  assertEquals(keysOf(plan), "out: key by guess");
+});
+
 Deno.test("replaces_by needs a stage that writes, and parts of a record", () => {
   const planOf = (source: string, sink: string) =>
     planFrom({ in: `${generated}, ${source}`, out: `sink: store, ${sink}` });
