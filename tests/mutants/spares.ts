@@ -15,6 +15,12 @@ function mutant(
 
 export const spareMutants: readonly Mutant[] = [
   mutant(
+    "a spare outlasts max_age while its router is down",
+    spares,
+    "expire with the max_age",
+    [`${spares}.ts`, "await this.holder.expire();", ""],
+  ),
+  mutant(
     "a dead letter is acked before its spare",
     spares,
     "adopts the dead letters",

@@ -118,6 +118,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
       intake: this.#intake,
       slices: () => this.#slices({}, "", () => -Infinity),
       remove: (letters) => this.#remove(letters),
+      expiryMs: this.#clock.expiryMs,
     });
   }
 

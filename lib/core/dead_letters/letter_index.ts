@@ -57,14 +57,14 @@ export class LetterIndex {
   readonly #kinds: Map<string, Kind> = new Map();
   readonly #reasons: Map<string, string> = new Map();
   readonly #held: Set<string> = new Set();
-  readonly #ageOf: LetterAges;
+  readonly ageOf: LetterAges;
   /** Gets the id of each dead letter that is added, replaced or removed. */
   onChange: ((id: string) => void) | undefined;
   /** Higher than the generation of each dead letter that it has had, and of each replacement that is about to come. */
   nextGeneration = 1;
 
   constructor(ageOf: LetterAges) {
-    this.#ageOf = ageOf;
+    this.ageOf = ageOf;
   }
 
   get count(): number {
@@ -178,12 +178,12 @@ export class LetterIndex {
 
   /** Infinity if the dead letter never expires. */
   expiryMsOf(letter: IndexedLetter): number {
-    return expiryMsOf(letter, this.#ageOf(letter.kind.pipelineId));
+    return expiryMsOf(letter, this.ageOf(letter.kind.pipelineId));
   }
 
   /** True if a pipeline with dead letters has a `max_age`. */
   get mayExpire(): boolean {
-    return this.usage.counts().some(([id]) => this.#ageOf(id) !== undefined);
+    return this.usage.counts().some(([id]) => this.ageOf(id) !== undefined);
   }
 
   /** The dead letters after this id, ascending. The index must not change during the iteration. */

@@ -5,14 +5,16 @@ import { StorageError } from "../cluster/store/storage_error.ts";
 import type { FailedRecord } from "../flow/ports.ts";
 import { lettersAtOnceMax } from "../limits.ts";
 import type { EndedLetters } from "./ended_letters.ts";
+import type { LetterHead } from "./letter.ts";
 import type { IndexedLetter, LetterIndex } from "./letter_index.ts";
 import type { LetterIntake } from "./letter_intake.ts";
+import { expiryMsOf } from "./letter_lifetime.ts";
 import type { LetterNote } from "./letter_note.ts";
 import { type LetterReader, portions } from "./letter_reader.ts";
 import { decodeHead, encodeWhole } from "./letter_record.ts";
 import { joinRecords, splitRecords } from "./letter_source.ts";
 import type { LetterWriter } from "./letter_writer.ts";
-import type { Spare, SpareStore } from "./spare_store.ts";
+import type { Spare, SpareStore, StoredSpare } from "./spare_store.ts";
 
 export interface StoreSparesParts {
   readonly index: LetterIndex;
@@ -26,7 +28,14 @@ export interface StoreSparesParts {
   readonly slices: () => AsyncIterable<readonly IndexedLetter[]>;
   /** Deletes held dead letters. */
   readonly remove: (letters: readonly IndexedLetter[]) => Promise<void>;
+  /** What has expired by this time may be deleted. */
+  readonly expiryMs: () => number;
 }
+
+type Lifetime = Pick<
+  LetterHead,
+  "pipelineId" | "lastFailureMs" | "expiresAtMs"
+>;
 
 export interface SpareFollower {
   /** The ids of the changed dead letters. A new one comes with its spare, which saves a read. */
@@ -35,9 +44,12 @@ export interface SpareFollower {
 
 export class StoreSpares {
   readonly spareStore: SpareStore;
-  readonly index: Pick<LetterIndex, "get" | "nextGeneration">;
+  readonly index: Pick<LetterIndex, "get" | "nextGeneration" | "ageOf">;
   readonly slices: StoreSparesParts["slices"];
   readonly #parts: StoreSparesParts;
+  /** Undefined for a damaged spare. */
+  readonly #lifetimes: WeakMap<StoredSpare, Lifetime | undefined> =
+    new WeakMap();
 
   constructor(parts: StoreSparesParts) {
     this.#parts = parts;
@@ -107,6 +119,18 @@ export class StoreSpares {
     }
   }
 
+  /** Those of these spares that have outlasted the `max_age` of their pipeline. Each spare is read once. */
+  async expired(lot: string, ids: readonly string[]): Promise<string[]> {
+    const expired: string[] = [];
+    for (const id of ids) {
+      const lifetime = await this.#lifetimeOf(lot, id);
+      if (lifetime === undefined) continue;
+      const endMs = expiryMsOf(lifetime, this.index.ageOf(lifetime.pipelineId));
+      if (endMs <= this.#parts.expiryMs()) expired.push(id);
+    }
+    return expired;
+  }
+
   /** Deletes the dead letters that another router has adopted. Resolves with their number. */
   async dropBelow(generation: number): Promise<number> {
     const { index, slices, remove } = this.#parts;
@@ -127,7 +151,24 @@ export class StoreSpares {
     return index.get(id) !== undefined && !intake.isShut || ended.has(id);
   }
 
-  async #letterOf(lot: string, id: string): Promise<FailedRecord | undefined> {
+  async #lifetimeOf(lot: string, id: string): Promise<Lifetime | undefined> {
+    const spare = this.spareStore.lots.get(lot)?.spares.get(id);
+    if (spare === undefined) return undefined;
+    if (this.#lifetimes.has(spare)) return this.#lifetimes.get(spare);
+    const letter = await this.#letterOf(lot, id);
+    const lifetime = letter && {
+      pipelineId: letter.pipelineId,
+      lastFailureMs: letter.lastFailureMs,
+      expiresAtMs: letter.expiresAtMs,
+    };
+    this.#lifetimes.set(spare, lifetime);
+    return lifetime;
+  }
+
+  async #letterOf(
+    lot: string,
+    id: string,
+  ): Promise<FailedRecord & Lifetime | undefined> {
     try {
       const { head, inline } = decodeHead(
         await this.spareStore.read(lot, id),

@@ -9,6 +9,7 @@ import type { ReplicatedState } from "../../core/cluster/consensus/replicated_st
 import type { NodeIdentity } from "../../core/cluster/store/store.ts";
 import type { ChannelPool } from "../../core/net/channel_pool.ts";
 import type { KvDeadLetters } from "../../core/dead_letters/kv_dead_letters.ts";
+import { letterSweepMs } from "../../core/dead_letters/letter_expiry.ts";
 import { letterCountMs, spareCallBytesMax, spareRetryMs } from "../limits.ts";
 import type { LetterCounts } from "./letter_counts.ts";
 import { orphanOf } from "./orphan_lots.ts";
@@ -39,6 +40,7 @@ export class LetterSpares {
   readonly #channels: ChannelPool;
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
+  #expiredAtMs = -Infinity;
 
   constructor(parts: LetterSparesParts) {
     const { identity, letters, counts, messageBytesMax } = parts;
@@ -151,12 +153,20 @@ export class LetterSpares {
     }
   }
 
+  async #expireIfDue(): Promise<void> {
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (nowMs - this.#expiredAtMs < letterSweepMs) return;
+    this.#expiredAtMs = nowMs;
+    await this.holder.expire();
+  }
+
   async #run(): Promise<void> {
     const { signal } = this.#closing;
     for (let isFailing = false; !signal.aborted;) {
       this.#sender.look();
       try {
         await this.holder.tend();
+        await this.#expireIfDue();
         isFailing = false;
       } catch (error) {
         if (!isFailing && !signal.aborted) warn(error);

@@ -122,6 +122,39 @@ export class SpareHolder implements Handlers<LetterSparesMethods> {
     for (const end of ends) if (end.status === "rejected") throw end.reason;
   }
 
+  /** Deletes the expired spares of the routers that are down. A router that runs deletes its spares itself. */
+  async expire(): Promise<void> {
+    const { spares, replicated: { state }, signal } = this.#parts;
+    for (const nodeId of reporters(state)) {
+      const lot = this.#unattendedLot(nodeId);
+      if (lot === undefined) continue;
+      for (const ids of this.#idsIn(lot)) {
+        if (signal.aborted || this.#unattendedLot(nodeId) !== lot) break;
+        await this.#lots.run([lot], async () => {
+          const deleted = await spares.expired(lot, ids);
+          if (deleted.length === 0) return;
+          // With a higher `max_age`, the owner must find that these spares are missing.
+          this.#sessions.delete(lot);
+          await spares.spareStore.change(lot, { deleted });
+        });
+      }
+    }
+  }
+
+  /** The lot of this router, if the router is down and one of its spares can expire. */
+  #unattendedLot(nodeId: number): string | undefined {
+    const { spares, replicated: { state }, identity, peers } = this.#parts;
+    const report = reportOf(state, identity.clusterId, nodeId);
+    const lot = report?.spares?.lot;
+    if (!report || !lot || peers.live.includes(nodeId)) return undefined;
+    const held = spares.spareStore.lots.get(lot)?.spares.size ?? 0;
+    const reported = report.pipelines.reduce((sum, [, n]) => sum + n, 0);
+    const hasAge = report.pipelines
+      .some(([id]) => spares.index.ageOf(id) !== undefined);
+    // A report can lack some pipelines.
+    return hasAge || held > reported ? lot : undefined;
+  }
+
   async #tendLot(lot: string): Promise<void> {
     const { lost, replicated: { state } } = this.#parts;
     await lost.upToDate();

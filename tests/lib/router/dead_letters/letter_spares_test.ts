@@ -91,6 +91,36 @@ worldTest(
   },
 );
 
+worldTest(
+  "the spares of a router that is down expire with the max_age of their pipeline",
+  async (world) => {
+    const hourMs = 3_600_000;
+    let passedMs = 0;
+    world.storeOptions = {
+      ageOf: (id) => ({ short: hourMs, long: 3 * hourMs })[id],
+      clock: {
+        nowMs: () => Date.now() + passedMs,
+        monotonicMs: () => performance.now() + passedMs,
+      },
+    };
+    for (const router of world.routers) await world.kill(router);
+    await world.heal();
+    const owner = world.routers[0]!;
+    const letters = ["short", "long", "endless"]
+      .map((pipelineId, at) => letter(at + 1, { pipelineId }));
+    await owner.run!.letters.put(letters, unbounded);
+    await world.heal();
+    const { lot } = owner.run!.letters.spares;
+    const { lots } = world.holderOf(owner)!.run!.letters.spares.spareStore;
+    await world.kill(owner);
+    passedMs = 2 * hourMs;
+    await until(() => lots.get(lot)!.spares.size < 3);
+    assertEquals(lots.get(lot)!.spares.size, 2);
+    await world.remove(owner);
+    assertEquals(await healed(world), [2, 3]);
+  },
+);
+
 const cutWrites: Record<string, (router: SpareRouter) => Promise<unknown>> = {
   "a failed replay": replace,
   "a put of several calls": (router) => put(router, 6, 7).catch(() => {}),
