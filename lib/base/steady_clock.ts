@@ -50,11 +50,29 @@ export class SteadyClock implements Clock {
     return this.#jump ? this.#clock.monotonicMs() + this.#offsetMs : nowMs;
   };
 
-  /** The time to use for deletion. Nothing expires in the first ten minutes after the start. */
-  readonly expiryMs = (): number => {
+  /**
+   * The time to use for deletion. Nothing expires in the first ten minutes after the start. Data with a shorter
+   * `lifeMs` waits only that long, because by then all data from before the start has expired.
+   */
+  readonly expiryMs = (lifeMs: number = Infinity): number => {
     const runsForMs = this.#clock.monotonicMs() - this.#startMs;
-    return runsForMs < clockTrustMs ? -Infinity : this.nowMs();
+    const waitMs = Math.min(lifeMs, clockTrustMs);
+    return runsForMs < waitMs ? -Infinity : this.nowMs();
   };
+
+  /** The time from which a new age counts. After a jump, it is the later one of the two possible times. */
+  latestMs(): number {
+    const nowMs = this.nowMs();
+    if (this.#jump === undefined) return nowMs;
+    const offsetMs = Math.max(this.#offsetMs, this.#jump.offsetMs);
+    return Math.ceil(this.#clock.monotonicMs() + offsetMs);
+  }
+
+  /** False while the wall clock has jumped, and its new time is not accepted yet. */
+  isSteady(): boolean {
+    this.nowMs();
+    return this.#jump === undefined;
+  }
 
   #isTrusted(offsetMs: number, monotonicMs: number): boolean {
     if (isNear(offsetMs, this.#offsetMs)) return true;

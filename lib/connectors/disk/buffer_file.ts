@@ -17,20 +17,14 @@ import type { Packed } from "../shared/buffer/messages.ts";
 import type { StageContext } from "../shared/contract/contract.ts";
 import type { DiskOptions } from "./definition.ts";
 import { addLog, type Head, indexOf, type LogName } from "./head.ts";
-import { diskPageBytes, diskShrinkAfterMs } from "./limits.ts";
+import { diskShrinkAfterMs } from "./limits.ts";
 import { Logs } from "./logs.ts";
-import { type BufferPaths, fileIdOf, pathsOf } from "./paths.ts";
+import { type BufferPaths, fileIdOf, pathsOf, sizeOf } from "./paths.ts";
 import { ReadersTurn } from "./readers_turn.ts";
-import {
-  type Limit,
-  limitFor,
-  mayUseReserve,
-  reserveOf,
-  type Room,
-  shouldShrink,
-} from "./room.ts";
+import { type Limit, reserveOf, type Room, shouldShrink } from "./room.ts";
 import { Store } from "./store.ts";
 import type { Tables } from "./tables.ts";
+import { canGiveRoom, giveRoom, makeRoom, type View } from "./view.ts";
 import { keepMsOf } from "../shared/buffer/options.ts";
 
 /** A file without writes and acks looks this often for expired records. */
@@ -51,14 +45,6 @@ export interface Appended {
   readonly error?: ConveyorError;
 }
 
-/** One transaction. */
-export interface View {
-  readonly tables: Tables;
-  readonly head: Head;
-  readonly logs: Logs;
-  room(): Room;
-}
-
 /** By path. */
 const openFiles = new Map<string, BufferFile>();
 
@@ -69,6 +55,7 @@ export class BufferFile {
   /** True if the last write has found no room. */
   isFull = false;
   #options: DiskOptions;
+  readonly #isOnce: boolean;
   /** Each user of the file, with the log of its stage. */
   readonly #users = new Map<object, Log>();
   readonly #closing = new AbortController();
@@ -87,7 +74,12 @@ export class BufferFile {
   #logHasDeleted = true;
   #logEmptiedMs = systemClock.monotonicMs();
 
-  private constructor(paths: BufferPaths, options: DiskOptions) {
+  private constructor(
+    paths: BufferPaths,
+    options: DiskOptions,
+    isOnce: boolean,
+  ) {
+    this.#isOnce = isOnce;
     this.paths = paths;
     this.#options = options;
     this.store = new Store(paths, () => this.#log);
@@ -129,7 +121,7 @@ export class BufferFile {
     const paths = pathsOf(stage);
     const file = openFiles.getOrInsertComputed(
       paths.file,
-      () => new BufferFile(paths, options),
+      () => new BufferFile(paths, options, stage.run !== undefined),
     );
     file.#users.set(user, stage.log);
     return file;
@@ -294,8 +286,7 @@ export class BufferFile {
     const nowMs = systemClock.monotonicMs();
     const mayWait = isBusy && nowMs - this.#logEmptiedMs < diskLogAgeMs;
     if (mayWait || !this.#logHasDeleted) return;
-    this.#guarded(() => this.store.emptyLog());
-    this.#logHasDeleted = false;
+    this.#logHasDeleted = !this.#guarded(() => this.store.emptyLog());
     this.#logEmptiedMs = nowMs;
   }
 
@@ -340,7 +331,7 @@ export class BufferFile {
   #view(tables: Tables, head: Head): View {
     const { max_bytes: bytesMax } = this.#options;
     const keep = keepMsOf(this.#options);
-    const logs = new Logs(tables, head, keep, systemClock.nowMs());
+    const logs = new Logs(tables, head, keep, this.#isOnce);
     /** The disk does not show what this transaction adds. */
     let first: { totalBytes: number; roomBytes: number } | undefined;
     const room = (): Room => {
@@ -355,7 +346,39 @@ export class BufferFile {
       const disk = { totalBytes, freeBytes: roomBytes - fileBytes };
       return { ...sizes, bytesMax, disk };
     };
-    return { tables, head, logs, room };
+    const reclaim = (): boolean => {
+      const bytes = this.#reclaim();
+      if (first) first.roomBytes += bytes;
+      return bytes > 0;
+    };
+    return { tables, head, logs, room, reclaim };
+  }
+
+  /** Asks the running buffers of this disk, the largest first. The file of a paused one may lack a reset of its cursors. */
+  #reclaim(): number {
+    const folder = dirname(this.paths.file);
+    const others = [...openFiles.values()].filter((file) =>
+      file !== this && file.#upkeep && dirname(file.paths.file) === folder
+    );
+    others.sort((a, b) => sizeOf(b.paths.file) - sizeOf(a.paths.file));
+    for (const other of others) {
+      const bytes = other.#giveRoom();
+      if (bytes > 0) return bytes;
+    }
+    return 0;
+  }
+
+  /** Returns the bytes that the disk has got back. */
+  #giveRoom(): number {
+    try {
+      // While another program reads the file, a deletion would free nothing.
+      if (!this.readSettled(canGiveRoom) || !this.store.emptyLog()) return 0;
+      const bytes = this.#write((view) => giveRoom(view, diskStepBytes));
+      return this.store.emptyLog() ? bytes : 0;
+    } catch {
+      // Ignored: the stages of this file report its faults, and the buffer that asks must go on.
+      return 0;
+    }
   }
 
   /** No record is at fault if the file fails. */
@@ -377,14 +400,4 @@ export class BufferFile {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }
-}
-
-/** Deletes settled records for a message of `bytes`. Returns the limit if it has no room even then. */
-function makeRoom({ logs, room }: View, bytes: number): Limit | undefined {
-  if (bytes >= diskPageBytes) logs.trim(logs.expiredEnds(), bytes);
-  if (!limitFor(room(), bytes) || logs.evict(bytes)) return undefined;
-  const left = room();
-  return mayUseReserve(left, bytes, logs.backlogBytes())
-    ? undefined
-    : limitFor(left, bytes);
 }

@@ -1,4 +1,5 @@
 /** The changes of a buffer's logs within one transaction, and their figures. */
+import { keepClock, keptSinceMs } from "../shared/buffer/keep_clock.ts";
 import type { Fill } from "../shared/contract/lag.ts";
 import { addLog, type Head, type LogName } from "./head.ts";
 import type { Tables } from "./tables.ts";
@@ -10,15 +11,16 @@ export class Logs {
   readonly #tables: Tables;
   readonly #head: Head;
   readonly #keepMs: number;
-  readonly #nowMs: number;
+  /** -Infinity while the clock is not trusted yet. */
+  readonly #keptSinceMs: number;
   /** True if records have left the logs. */
   hasTrimmed = false;
 
-  constructor(tables: Tables, head: Head, keepMs: number, nowMs: number) {
+  constructor(tables: Tables, head: Head, keepMs: number, isOnce: boolean) {
     this.#tables = tables;
     this.#head = head;
     this.#keepMs = keepMs;
-    this.#nowMs = nowMs;
+    this.#keptSinceMs = keptSinceMs(keepMs, isOnce);
   }
 
   append(name: LogName, message: Uint8Array, count: number): void {
@@ -26,7 +28,7 @@ export class Logs {
     const before = log.bytes;
     log.end += count;
     log.bytes += message.length;
-    log.lastMs = Math.max(log.lastMs, this.#nowMs);
+    log.lastMs = Math.max(log.lastMs, Math.floor(keepClock.nowMs()));
     const { end, lastMs: storedMs } = log;
     this.#tables.insert(index, { end, count, storedMs, before, message });
   }
@@ -37,7 +39,7 @@ export class Logs {
     const settled = Math.min(Math.max(offset, log.trimmed), log.end);
     if (this.#keepMs > 0 && settled > log.settled) {
       const stepMs = Math.ceil(this.#keepMs * diskKeepStepShare);
-      const atMs = Math.ceil(this.#nowMs / stepMs) * stepMs;
+      const atMs = Math.ceil(this.#settledMs(log.lastMs) / stepMs) * stepMs;
       this.#tables.noteSettled(index, atMs, settled);
     }
     log.settled = settled;
@@ -45,11 +47,10 @@ export class Logs {
 
   /** For each log, the end of the settled records that `keep` no longer holds. */
   expiredEnds(): number[] {
-    const sinceMs = this.#nowMs - this.#keepMs;
     return this.#head.logs.map(({ settled }, index) =>
       this.#keepMs === 0
         ? settled
-        : Math.min(settled, this.#tables.settledBy(index, sinceMs))
+        : Math.min(settled, this.#tables.settledBy(index, this.#keptSinceMs))
     );
   }
 
@@ -99,6 +100,12 @@ export class Logs {
     );
     const oldestMs = Math.min(...this.#firstTimes());
     return { bytes: usedBytes, waitingBytes, capacityBytes, oldestMs };
+  }
+
+  /** Too early a time would end `keep` for all settled records. After a start, only `storedMs` shows a clock that is behind. */
+  #settledMs(storedMs: number): number {
+    const hasJustStarted = this.#keptSinceMs === -Infinity;
+    return Math.max(keepClock.latestMs(), hasJustStarted ? storedMs : 0);
   }
 
   #bytesFrom(start: "trimmed" | "settled"): number {

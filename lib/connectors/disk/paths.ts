@@ -27,6 +27,11 @@ export function fileIdOf(path: string): number | undefined {
   return unlessMissing(() => Deno.statSync(path).ino ?? 0);
 }
 
+/** 0 if there is no file at `path`. */
+export function sizeOf(path: string): number {
+  return unlessMissing(() => Deno.statSync(path).size) ?? 0;
+}
+
 /** Removes a file, with the files that SQLite keeps beside it. */
 export function removeFile(path: string): void {
   for (const ending of ["-wal", "-shm", ""]) {

@@ -16,7 +16,8 @@ import type { Cursors, Distance, LagMeter } from "../shared/contract/lag.ts";
 import type { TimeAnswer } from "../shared/source/start_time.ts";
 import { BatchBuilder } from "../../core/records/batch_builder.ts";
 import { releaseBytes } from "../../core/net/runtime/release_bytes.ts";
-import { BufferFile, type View } from "./buffer_file.ts";
+import { BufferFile } from "./buffer_file.ts";
+import type { View } from "./view.ts";
 import {
   type Cursor,
   cursorText,

@@ -66,8 +66,8 @@ export class Store {
     });
   }
 
-  emptyLog(): void {
-    this.#use((tables) => tables.emptyLog());
+  emptyLog(): boolean {
+    return this.#use((tables) => tables.emptyLog());
   }
 
   /** The first batch at or after `offset` that the damaged file can still give. */

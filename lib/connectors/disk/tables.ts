@@ -238,9 +238,11 @@ export class Tables {
     this.#pragma(`incremental_vacuum(${pages})`);
   }
 
-  /** The write-ahead log can still have the bytes of deleted rows. */
-  emptyLog(): void {
-    this.#pragma("wal_checkpoint(truncate)");
+  /** The write-ahead log can still have the bytes of deleted rows. False if another program reads the file, so that they stay. */
+  emptyLog(): boolean {
+    const sql = "pragma wal_checkpoint(truncate)";
+    const [result] = this.#database.prepare(sql).all();
+    return result?.busy === 0;
   }
 
   close(): void {

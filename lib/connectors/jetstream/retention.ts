@@ -6,8 +6,8 @@
  *   the stream lacks room for 30 average messages                  the 30 oldest go too, if they are settled
  */
 import type { StreamInfo } from "@nats-io/jetstream";
-import { systemClock } from "../../base/clock.ts";
-import type { StageMemory } from "../shared/contract/contract.ts";
+import { keepClock, keptSinceMs } from "../shared/buffer/keep_clock.ts";
+import type { StageContext, StageMemory } from "../shared/contract/contract.ts";
 import { type Nats, unlessMissing } from "../nats/connection.ts";
 import { type Cursor, firstUnsettled } from "./cursor.ts";
 import type { BufferOptions } from "./definition.ts";
@@ -47,13 +47,15 @@ type Delete = (
 export class Retention {
   readonly #options: BufferOptions;
   readonly #memory: StageMemory | undefined;
+  readonly #isOnce: boolean;
   readonly #partitions = new Map<number, Partition>();
   /** While the stream lacks room, the settled messages before this number go. */
   #evicted = 0;
 
-  constructor(options: BufferOptions, memory: StageMemory | undefined) {
+  constructor(options: BufferOptions, { memory, run }: StageContext) {
     this.#options = options;
     this.#memory = memory;
+    this.#isOnce = run !== undefined;
   }
 
   /** Only a running read knows the cursor. After it, another router can go back to earlier messages. */
@@ -106,14 +108,18 @@ export class Retention {
     cursor: Cursor,
   ): Promise<number> {
     const { keep } = this.#options, name = `kept-${index}`;
-    const createdNs = `${cursor.createdNs}`, nowMs = systemClock.nowMs();
+    const createdNs = `${cursor.createdNs}`;
     partition.stored ??= JSON.parse(await this.#memory?.load(name) ?? "{}");
     const { stored } = partition;
     const all = stored?.createdNs === createdNs ? stored.marks : [];
-    const over = all.findLastIndex(([atMs]) => atMs <= nowMs - keep);
+    const sinceMs = keptSinceMs(keep, this.#isOnce);
+    const over = all.findLastIndex(([atMs]) => atMs <= sinceMs);
     const [lastMs, last] = all.at(-1) ?? [0, 1];
     const stepMs = Math.max(keep / bufferMarks, bufferMarkMsMin);
-    if (firstUnsettled(cursor) > last && nowMs - lastMs >= stepMs) {
+    const nowMs = keepClock.nowMs();
+    // A mark with too early a time would end `keep` for all messages before it.
+    const isDue = nowMs - lastMs >= stepMs && keepClock.isSteady();
+    if (firstUnsettled(cursor) > last && isDue) {
       const mark: Mark = [nowMs, firstUnsettled(cursor)];
       const marks = [...all.slice(Math.max(over, 0)), mark];
       await this.#memory?.save(name, JSON.stringify({ createdNs, marks }));

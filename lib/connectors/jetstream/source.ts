@@ -98,7 +98,7 @@ class BufferReader implements Reader {
     this.#connection = natsConnection(options);
     this.lag = bufferLag(this.#connection, options, stage);
     this.#retention = keepMsOf(options) > 0
-      ? new Retention(options, stage.memory)
+      ? new Retention(options, stage)
       : undefined;
     this.#trimming = this.#keepTrimming();
   }

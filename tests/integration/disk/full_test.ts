@@ -70,6 +70,28 @@ Deno.test("a backlog leaves room on a full disk for the router, and for a buffer
   assert(!(await router.ctl("gaps")).stdout.includes("from-buffer"));
 });
 
+Deno.test("the settled records of one buffer give way to the backlog of another, and its own backlog stays", async () => {
+  const cwd = await smallDisk(64);
+  if (!cwd) return;
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => unmount(cwd));
+  const keeping = stack.use(await new Shop("keeping").start());
+  const stuck = stack.use(new Shop());
+  const router = stack.use(await HostedRouter.start({ cwd }));
+  await router.apply(keeping.file({ disk: { keep: "7d" } }));
+  await router.apply(stuck.file());
+  await keeping.push(router.url, 500, 100_000);
+  await keeping.delivered();
+  await keeping.stop();
+  await keeping.push(router.url, 30, 100_000);
+
+  void stuck.push(router.url, 200, 100_000).then(() => stuck.start());
+  await until(() => stuck.arrived.size === 200, { progress: () => stuck.sent });
+  await stuck.delivered();
+  await (await keeping.start()).delivered();
+  assertEquals((await router.ctl("gaps", "-o", "json")).stdout.trim(), "[]");
+});
+
 Deno.test("apply names the permission that a buffer needs to see its disk", async () => {
   const others = onLoopback.filter((flag) => flag !== "--allow-sys");
   await using shop = await new Shop().start();

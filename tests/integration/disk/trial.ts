@@ -1,4 +1,5 @@
 /** The drivers of the buffer on disk, without a router. */
+import { BufferFile } from "../../../lib/connectors/disk/buffer_file.ts";
 import { diskWriter } from "../../../lib/connectors/disk/definition.ts";
 import type { BufferPaths } from "../../../lib/connectors/disk/paths.ts";
 import { driver as writerDriver } from "../../../lib/connectors/disk/sink.ts";
@@ -39,6 +40,12 @@ export class DiskTrial implements Disposable {
   reader(): ReturnType<typeof openReader> {
     const options = optionsOf(diskWriter, this.options);
     return openReader(readerDriver, options, this.#stage);
+  }
+
+  /** Runs a step on the file that the stages share. */
+  withFile<T>(work: (file: BufferFile) => T): Promise<T> {
+    const options = optionsOf(diskWriter, this.options);
+    return BufferFile.lend(options, this.#stage, work);
   }
 
   /** Writes batches of this many records. */

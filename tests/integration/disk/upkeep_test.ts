@@ -1,7 +1,9 @@
 /** Settled records leave the file of a buffer: at once, after `keep`, or for room. */
+import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { wrongClock } from "../../fixtures/time/wrong_clock.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { bytesIn } from "./files.ts";
 import { payloadOf } from "./shop.ts";
@@ -79,4 +81,50 @@ Deno.test("at max_bytes the oldest settled records go, and no unsettled one", as
     .catch(String);
   assert(full.includes('has reached "max_bytes"'), `${full}`);
   assertEquals((await trial.read()).numbers, numbers);
+});
+
+for (const days of [30, -30]) {
+  Deno.test(`a clock that is wrong by ${days} days ends no keep, and dates no record in the future`, async () => {
+    using trial = new DiskTrial({ keep: "1s" });
+    await using _running = await trial.writer();
+    // Nothing expires just after the start of a process.
+    await trial.write([1]);
+    await settleAll(trial);
+    await until(() => !hasRecord(trial, 1));
+    const expiredEnd = () =>
+      trial.withFile((file) =>
+        file.readSettled(({ logs }) => logs.expiredEnds()[0]!)
+      );
+    const beginMs = performance.now();
+    await trial.write([5]);
+    await settleAll(trial);
+    let expired: number;
+    {
+      using _clock = wrongClock(days * 24 * 3_600_000);
+      await trial.write([5]);
+      await settleAll(trial);
+      expired = await expiredEnd();
+    }
+    expired = Math.max(expired, await expiredEnd());
+    assert(expired <= 1 || performance.now() - beginMs >= 900, `${expired}`);
+    const { logs } = await trial.withFile((file) => file.read((it) => it.head));
+    assert(logs[0]!.lastMs < Date.now() + 60_000);
+  });
+}
+
+Deno.test("settled bytes leave the log when another program has ended its read", async () => {
+  using trial = new DiskTrial();
+  await using _running = await trial.writer();
+  await trial.write([5]);
+  {
+    using other = new DatabaseSync(trial.paths.file);
+    other.exec("begin; select count(*) from batches");
+    await settleAll(trial);
+    const { signal } = new AbortController();
+    for (let round = 0; round < 3; round++) {
+      await trial.withFile((file) => file.changed(signal));
+    }
+    assert(hasRecord(trial, 3));
+  }
+  await until(() => !hasRecord(trial, 3));
 });
