@@ -150,17 +150,29 @@ Deno.test("a restore waits for the drain of a buffer that it would leave unread"
   }
 });
 
-Deno.test("the buffer of a pipeline that a restore removes is delivered when the pipeline is back", async () => {
+Deno.test("a restore removes no pipeline whose buffer holds records", async () => {
   await using shop = new Shop();
-  await using router = await HostedRouter.start();
+  await using router = await EmbeddedRouter.start();
+  const restore = () => router.ctl("backup", "restore", "monday");
+  const refusal = /lacks pipeline "orders", and the buffer holds 5 records/;
   await router.ctl("backup", "create", "monday");
   await router.apply(shop.file());
   await shop.push(router.url, 5);
-  const { stderr } = await router.ctl("backup", "restore", "monday");
-  assertMatch(stderr, /leaves the file of the buffer .* unread/);
-  await router.restart();
+  assertMatch((await restore()).stderr, refusal);
+  await router.apply(shop.file({ disk: { drain: true } }));
+  await shop.start();
+  await until(async () => (await restore()).code === 0);
+  await shop.delivered();
+
   await router.apply(shop.file());
-  await (await shop.start()).delivered();
+  await shop.push(router.url, 5);
+  await shop.delivered();
+
+  await shop.stop();
+  await shop.push(router.url, 5);
+  assertMatch((await restore()).stderr, /the buffer holds \d+ records/);
+  await router.ctl("delete", "orders", "--force");
+  assertEquals((await restore()).code, 0);
 });
 
 Deno.test("once passes a file through a buffer on disk, and goes on from its data directory", () =>

@@ -1,4 +1,4 @@
-/** A restore replaces the buffers of the pipelines that it keeps, so the rules of an edit hold for it too. */
+/** A restore replaces the buffers of the pipelines that it keeps, and removes others. So the rules of an edit and of a deletion hold for it too. */
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import type { HostedLifecycle } from "../../../hosting/stages/hosted_lifecycle.ts";
 import type { PipelinesView } from "../../../../core/cluster/state/pipelines.ts";
@@ -9,6 +9,8 @@ import { hostedPlans } from "../../../../pipelines/plan/stored_plan.ts";
 export class RestoredBuffers {
   readonly #hosted: HostedLifecycle;
   readonly #edits: readonly { readonly before: Plan; readonly plan: Plan }[];
+  /** The pipelines with a buffer that the backup lacks. */
+  readonly #removed: readonly Plan[];
 
   constructor(
     hosted: HostedLifecycle,
@@ -17,11 +19,15 @@ export class RestoredBuffers {
   ) {
     const byId = new Map(restored.map((plan) => [plan.config.id, plan]));
     this.#hosted = hosted;
-    this.#edits = hostedPlans(present.list()).flatMap((before) => {
+    // Nobody could drain a buffer that this version cannot read.
+    const readable = hostedPlans(present.list())
+      .filter(({ reading }) => reading.bufferFaults.none);
+    this.#edits = readable.flatMap((before) => {
       const plan = byId.get(before.config.id);
-      // Nobody could drain a buffer that this version cannot read.
-      return plan && before.reading.bufferFaults.none ? { before, plan } : [];
+      return plan ? { before, plan } : [];
     });
+    this.#removed = readable
+      .filter(({ config }) => config.buffer && !byId.has(config.id));
   }
 
   /** Throws FailedPrecondition if the restore could leave records in a buffer. */
@@ -32,6 +38,16 @@ export class RestoredBuffers {
       for (const fault of await this.#hosted.bufferFaults(before, plan)) {
         reasons.push(`The buffer of pipeline ${name} ${fault.description}`);
       }
+    }
+    for (const plan of this.#removed) {
+      const held = await this.#hosted.holds(plan);
+      if (held.length === 0) continue;
+      const name = quote(shownId(plan.config));
+      reasons.push(
+        `The snapshot lacks pipeline ${name}, and ${held.join("; ")}: ` +
+          'apply it with "drain: true" on its buffer until the records are delivered, ' +
+          'or discard them with "conveyor delete --force"',
+      );
     }
     if (reasons.length === 0) return;
     throw new ConveyorError(
