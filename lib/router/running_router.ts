@@ -237,7 +237,7 @@ export class RunningRouter {
     if (membership.formerId && leftAtMs && !isDoubted) {
       await records.counts.reportReturned(membership.formerId, leftAtMs);
     }
-    await records.admin.hosted.finishDeletions(async () =>
+    const undeleted = await records.admin.hosted.finishDeletions(async () =>
       (await node.replicated.upToDate(signal)).pipelines
     );
     await started.add(records.spares).start(signal);
@@ -249,6 +249,7 @@ export class RunningRouter {
     const losses = started.add(await reportLosses(options.dataDir, node));
     records.problems.add(
       losses.findings,
+      undeleted,
       () => invalidPipelines(records.supervisor.invalidIds),
     );
     const server = this.#server = this.#newServer();

@@ -79,6 +79,44 @@ export const bufferMutants: readonly Mutant[] = [
     job: "integration/disk/flush",
     filter: "a kill during a deletion",
   },
+  {
+    name: "buffer in NATS outlives its pipeline after a kill",
+    edits: [{
+      file: "lib/router/hosting/stages/hosted_lifecycle.ts",
+      from: "dataDir && plan.created.length > 0",
+      to: "dataDir && hasLocalBuffer(plan)",
+    }],
+    job: "integration/buffer/deletion",
+    filter: "a kill during a deletion",
+  },
+  {
+    name: "disk buffer loses its pipeline in a restore",
+    edits: [{
+      file: "lib/router/handlers/admin/edits/restored_buffers.ts",
+      from: "if (held.length === 0) continue;",
+      to: "continue;",
+    }],
+    job: "integration/disk/commands",
+    filter: "a restore removes no pipeline",
+  },
+  ...caughtBy("full", "give way to the backlog", [
+    "takes no room from the settled records of another",
+    "view",
+    "!reclaim()",
+    "true",
+  ]),
+  ...caughtBy("upkeep", "a clock that is wrong", [
+    "expires by the wall clock",
+    "logs",
+    "keptSinceMs(keepMs, isOnce)",
+    "Date.now() - keepMs",
+  ]),
+  ...caughtBy("upkeep", "another program", [
+    "takes a busy log for an empty one",
+    "tables",
+    "result?.busy === 0",
+    "true",
+  ]),
   ...caughtBy("upkeep", "a large write", [
     "never empties its log while it is busy",
     "buffer_file",

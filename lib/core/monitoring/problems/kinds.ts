@@ -157,6 +157,10 @@ const kinds = {
     advice:
       'Repair or speed up the stages behind it. For more room, raise "max_bytes", and free its disk. When it is full, its sources wait',
   },
+  deletion_unfinished: {
+    severity: "warning",
+    advice: "When its server answers, restart the router",
+  },
   pushed_while_paused: {
     severity: "warning",
     opensAfterMs: 5_000,

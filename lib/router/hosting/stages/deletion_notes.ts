@@ -1,6 +1,7 @@
 /**
- * The file of a buffer goes after its pipeline. If the router is killed in between, a later pipeline with that id
- * would deliver the discarded records. So a note with the configuration lies on the disk during the deletion.
+ * A buffer or a slot goes after its pipeline. If the router is killed in between, the slot would fill the disk of its
+ * server, and a later pipeline with that id would deliver the discarded records of the buffer. So a note with the
+ * configuration lies on the disk during the deletion.
  *
  * A file without a pipeline proves no deletion: it can wait for the restore of a backup.
  */
@@ -8,10 +9,14 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { configCodec } from "../../../../proto/shared_codecs.ts";
 import { storedConfig } from "../../../core/cluster/state/pipeline_outline.ts";
-import { privateFileMode } from "../../../core/cluster/store/private_files.ts";
+import {
+  privateFileMode,
+  privateFolderMode,
+} from "../../../core/cluster/store/private_files.ts";
 import { Plan } from "../../../pipelines/plan/plan.ts";
 
 export interface DeletionNote extends Disposable {
+  readonly path: string;
   /** Undefined if a kill has cut the note short. The deletion had not begun then. */
   readonly plan: Plan | undefined;
 }
@@ -20,12 +25,14 @@ const folderName = "buffer-marks";
 const ending = ".deleting";
 
 export function noteDeletion(dataDir: string, plan: Plan): DeletionNote {
-  const path = join(dataDir, folderName, crypto.randomUUID() + ending);
+  const folder = join(dataDir, folderName);
+  const path = join(folder, crypto.randomUUID() + ending);
   try {
+    Deno.mkdirSync(folder, { recursive: true, mode: privateFolderMode });
     const bytes = configCodec.encode(plan.config);
     Deno.writeFileSync(path, bytes, { mode: privateFileMode });
   } catch {
-    // Ignored: no buffer has run without the folder, and a deletion must work on a full disk.
+    // Ignored: a deletion must work on a full disk.
   }
   return noteAt(path, plan);
 }
@@ -50,5 +57,5 @@ function namesIn(folder: string): readonly string[] {
 }
 
 function noteAt(path: string, plan: Plan | undefined): DeletionNote {
-  return { plan, [Symbol.dispose]: () => rmSync(path, { force: true }) };
+  return { path, plan, [Symbol.dispose]: () => rmSync(path, { force: true }) };
 }

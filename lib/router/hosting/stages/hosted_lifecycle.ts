@@ -13,6 +13,7 @@ import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
 import type { Recopy } from "../../../connectors/shared/contract/contract.ts";
 import type { PipelinesView } from "../../../core/cluster/state/pipelines.ts";
+import type { Finder } from "../../../core/monitoring/problems/finding.ts";
 import { recopyWayOut } from "../../../connectors/shared/mirror/options.ts";
 import {
   bufferClusterFaults,
@@ -40,7 +41,8 @@ import { tablesFor } from "../placement/stage_checks.ts";
 import { defaultBounds, type HostedBounds } from "./hosted_bounds.ts";
 import { acceptGaps, recopy } from "./mirror_copies.ts";
 import type { PipelineControl } from "./cutover_pipeline.ts";
-import { leftNotes, noteDeletion } from "./deletion_notes.ts";
+import { noteDeletion } from "./deletion_notes.ts";
+import { finishDeletions } from "./left_deletions.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { trigger } from "./scheduled_sources.ts";
@@ -137,20 +139,12 @@ export class HostedLifecycle {
   /** Call it before a deletion, and dispose of the result after `remove`. */
   beginDeletion(plan: Plan): Disposable | undefined {
     const { dataDir } = this.#host;
-    if (dataDir && hasLocalBuffer(plan)) return noteDeletion(dataDir, plan);
+    if (dataDir && plan.created.length > 0) return noteDeletion(dataDir, plan);
   }
 
-  /** Removes the buffers of the pipelines that this router deleted just before a kill. */
-  async finishDeletions(
-    pipelines: () => Promise<PipelinesView>,
-  ): Promise<void> {
-    for (const note of leftNotes(this.#host.dataDir!)) {
-      const { plan } = note;
-      if (plan && !(await pipelines()).get(plan.config.id)) {
-        await this.remove(plan, writesBuffer);
-      }
-      note[Symbol.dispose]();
-    }
+  /** Removes what is left of the pipelines that this router deleted just before a kill. The result finds what stays. */
+  finishDeletions(pipelines: () => Promise<PipelinesView>): Promise<Finder> {
+    return finishDeletions(this.#host, pipelines);
   }
 
   /** Waits until the servers keep new data for the sources of a stored pipeline, and their ports are open, or warns. */

@@ -106,6 +106,8 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   clients_refused: ({ is }) =>
     is.finder = () => [{ kind: "clients_refused", text: "The port is full" }],
   // `integration/net/unbounded_http` covers its finder.
+  deletion_unfinished: ({ is }) =>
+    is.finder = () => [{ kind: "deletion_unfinished", text: "A slot stays" }],
   http_unbounded: ({ is }) =>
     is.finder = () => [{ kind: "http_unbounded", text: "It has no bound" }],
   table_left_out: (world) => world.storeTables({ ...table, phase: "left out" }),

@@ -39,6 +39,7 @@ const kindsWithHiddenDetail = [
   "data_left_out",
   "dead_letters_expiring",
   "dead_letters_full",
+  "deletion_unfinished",
   "disk_slow",
   "file_refused",
   "http_unbounded",
