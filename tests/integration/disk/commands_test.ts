@@ -6,7 +6,6 @@ import { ctl } from "../../fixtures/process/ctl.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { bufferFiles } from "./files.ts";
 import { Shop } from "./shop.ts";
