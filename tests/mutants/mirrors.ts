@@ -455,20 +455,21 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: 'return "end";',
   }],
 }, {
-  name: "mirror guesses at a dropped delete: an archive loses its row",
+  name: "a dropped delete removes the row of an archive",
   job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/dropped_changes.ts",
-    from: "change.isPartial",
-    to: "false",
+    from: 'kept: { insert: "key",',
+    to: 'kept: { insert: "delete",',
   }],
 }, {
-  name: "mirror stops at a delete in a table that a function leaves out",
+  name: "a filter in other words keeps a deleted row in a mirror",
   job: "integration/mirror/functions",
   edits: [{
     file: "lib/core/flow/calls/dropped_changes.ts",
-    from: "choosesTables || ",
-    to: "",
+    from: "if (next) this.#changes",
+    to:
+      'if (change.op === "delete" && next === "delete") return "end";\n    if (next) this.#changes',
   }],
 }, {
   name: "mirror guesses at a dropped delete: a failing filter keeps its row",

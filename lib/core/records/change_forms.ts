@@ -14,8 +14,6 @@ export interface RowChange {
   readonly members: Members;
   /** The new row of an update, or the old row of a delete. */
   readonly row: string;
-  /** True if `row` lacks a column. By default, a delete of PostgreSQL has only the key. */
-  readonly isPartial: boolean;
   /** The key under which the target has the row. */
   readonly oldKey: string;
   readonly hasNewKey: boolean;
@@ -30,18 +28,16 @@ export function rowChangeOf(record: Record): RowChange | undefined {
   const members = membersOf(record.payload);
   const op = JSON.parse(members.get("op") ?? "null");
   if (op !== "update" && op !== "delete") return undefined;
-  const columns = columnsOf(record);
-  if (!columns?.key.length) return undefined;
+  const key = keyColumnsOf(record);
+  if (key.length === 0) return undefined;
   const before = members.get("before") ?? "null";
   const after = members.get("after") ?? "null";
-  const newKey = keyIn(after, columns.key);
-  const oldKey = keyIn(before, columns.key) ?? newKey;
+  const newKey = keyIn(after, key);
+  const oldKey = keyIn(before, key) ?? newKey;
   if (!oldKey) return undefined;
   const row = newKey ? after : before;
   const hasNewKey = newKey !== undefined && newKey !== oldKey;
-  const values = membersOf(encoder.encode(row));
-  const isPartial = columns.all.some((name) => !values.has(name));
-  return { op, record, members, row, isPartial, oldKey, hasNewKey };
+  return { op, record, members, row, oldKey, hasNewKey };
 }
 
 /** If the key has changed, `before` keeps the old one, so that a mirror still moves the row. */
@@ -81,15 +77,13 @@ function withOperation(record: Record, op: string, members: Members): Record {
 }
 
 /** In the order of the table, as in the key of a record. An earlier stage can have damaged the entry. */
-function columnsOf(
-  { metadata }: Record,
-): { all: readonly string[]; key: readonly string[] } | undefined {
+function keyColumnsOf({ metadata }: Record): readonly string[] {
   try {
     const table: SourceTable = JSON.parse(metadata[changeEntry.table]!);
-    const all = table.columns.map(([name]) => name);
-    return { all, key: all.filter((name) => table.key.includes(name)) };
+    return table.columns.map(([name]) => name)
+      .filter((name) => table.key.includes(name));
   } catch {
-    return undefined;
+    return [];
   }
 }
 

@@ -80,27 +80,35 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
     },
   );
 
-  const orders = async (shop: Shop, table: string, identity = "default") => {
+  /** Deletes the orders 1, which is paid, and 3. The mirror must then have `ids`. */
+  const assertKept = async (
+    table: string,
+    keeps: string,
+    identity: string,
+    ids: string,
+  ) => {
+    using shop = new Shop();
     await sql.unsafe(
       `create table ${table} (id int primary key, state text); alter table ${table} replica identity ${identity};
       insert into ${table} values (1, 'paid'), (2, 'paid'), (3, 'open')`,
     );
-    const source = { url, tables: [table], existing_rows: true, slot: table };
-    return {
-      run: (keeps: string, code: number) => {
-        const choose = `(record) => (${keeps})(record.json) ? record : null`;
-        shop.chain(source, choose, { mirror: true });
-        return shop.ends(code);
-      },
-      remove: () => sql.unsafe(`delete from ${table} where id <> 2`),
-      ids: () => shop.query(`select id from public_${table} order by id`),
-      [Symbol.asyncDispose]: async () => {
-        await until(async () =>
-          (await sql`select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = ${table} and not active`)
-            .length > 0
-        );
-      },
-    };
+    shop.chain(
+      { url, tables: [table], existing_rows: true, slot: table },
+      `(record) => (${keeps})(record.json) ? record : null`,
+      { mirror: true },
+    );
+    await shop.ends(0);
+    await sql.unsafe(`delete from ${table} where id <> 2`);
+    await shop.ends(0);
+    assertEquals(
+      shop.query(`select id from public_${table} order by id`),
+      ids,
+      keeps,
+    );
+    await until(async () =>
+      (await sql`select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = ${table} and not active`)
+        .length > 0
+    );
   };
   const archive =
     "({ op, after }) => op !== 'delete' && after.state === 'paid'";
@@ -118,39 +126,33 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
       ],
     ] as const;
     for (const [n, [keeps, identity, ids]] of cases.entries()) {
-      using shop = new Shop();
-      await using table = await orders(shop, `clear_${n}`, identity);
-      await table.run(keeps, 0);
-      await table.remove();
-      await table.run(keeps, 0);
-      assertEquals(table.ids(), ids);
+      await assertKept(`clear_${n}`, keeps, identity, ids);
     }
   });
 
-  await t.step("a delete with two readings waits", async () => {
-    const keep =
-      "({ op, after }) => op !== 'delete' && (after.state === undefined || after.state === 'paid')";
-    const remove = "({ after }) => !after || after.state === 'paid'";
-    const guarded = "({ after }) => after !== null && after.state === 'paid'";
-    const cases = [
-      [archive, "default", keep, "1,2"],
-      [guarded, "full", keep, "1,2"],
-      [guarded, "default", remove, "2"],
-    ] as const;
-    for (const [n, [keeps, identity, mended, ids]] of cases.entries()) {
-      using shop = new Shop();
-      await using table = await orders(shop, `unclear_${n}`, identity);
-      await table.run(keeps, 0);
-      await table.remove();
-      assertMatch(
-        await table.run(keeps, 78),
-        /unclear_\d.*dropped a delete.*To remove.*To keep/,
-      );
-      assertEquals(table.ids(), "1,2");
-      await table.run(mended, 0);
-      assertEquals(table.ids(), ids);
-    }
-  });
+  await t.step(
+    "a delete removes its row if no try shows a purpose",
+    async () => {
+      const keep =
+        "({ op, after }) => op !== 'delete' && (after.state === undefined || after.state === 'paid')";
+      const guarded = "({ after }) => after !== null && after.state === 'paid'";
+      const cases = [
+        [
+          "({ after, before }) => (after ?? before).state === 'paid'",
+          "default",
+          "2",
+        ],
+        ["({ after }) => /* as before */ after?.state === 'paid'", "full", "2"],
+        [guarded, "full", "2"],
+        [archive, "default", "2"],
+        [keep, "default", "1,2"],
+        [keep, "full", "1,2"],
+      ] as const;
+      for (const [n, [keeps, identity, ids]] of cases.entries()) {
+        await assertKept(`unclear_${n}`, keeps, identity, ids);
+      }
+    },
+  );
 
   await t.step(
     "a reshaped delete marks its row only with another type",

@@ -6,11 +6,10 @@
  *   dropped                  the insert is dropped too     the insert is kept
  *   an update                the mirror gets a delete      the mirror gets that result
  *   a delete with its row    the mirror gets a delete      the stage asks further
- *   a delete with its key    unclear                       the row stays
+ *   a delete with its key    the mirror gets a delete      the row stays
  *
  * The row stays if the transform keeps an insert of the bare key, or drops the delete even with the old row in `after`.
- * Otherwise the delete is unclear: `after?.paid` drops it by accident, `if (!after) return null` on purpose, and no
- * call can tell them apart. The mirror then gets the delete only behind a plain filter. Any other stage stops.
+ * Otherwise no call shows a purpose, and the delete removes the row, as behind a row filter of PostgreSQL.
  */
 import type { Record } from "../../../../proto/messages/common.ts";
 import { recordCodec } from "../../../../proto/shared_codecs.ts";
@@ -23,20 +22,11 @@ import {
   rowChangeOf,
 } from "../../records/change_forms.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
-import type { Failure } from "../failure.ts";
 
 type Answer = "dropped" | "kept" | "failed";
 
-/** What follows an answer: another call, nothing, or a stop at the change. */
-export type FollowUp = "call" | "end" | "stop";
-
-export const unclearDelete: Failure = {
-  code: "FAILED_PRECONDITION",
-  message:
-    "the transform has dropped a delete, and does not return an insert of its bare key either, so it is unclear whether the row must stay. " +
-    'To remove the row, return each record without "after". ' +
-    'To keep the row, drop deletes by "op", and return an insert that has only the key',
-};
+/** What follows an answer: another call, or nothing. */
+export type FollowUp = "call" | "end";
 
 /** The form of a dropped change in its next call. The stage answers a call of deletes itself. */
 export type ChangeForm = "insert" | "key" | "filled" | "delete";
@@ -55,26 +45,9 @@ const nextForms: { [_ in Answer]: { [Form in ChangeForm]?: ChangeForm } } = {
   failed: { insert: "filled", key: "filled", filled: "delete" },
 };
 
-/**
- * True if the code guards its use of `after` or chooses by `table` alone, and has nothing else that could find a delete.
- * A service has no code.
- */
-export function isPlainFilter(code = ""): boolean {
-  const choosesTables = /\btable\b/.test(code) &&
-    !/\b(after|delete|fetch)\b/.test(code);
-  return (choosesTables || /\bafter(\?\.|\s*&&)/.test(code)) &&
-    !/\b(op|recordType|before)\b|![\w.]*\bafter\b(?!\??\.)|\bafter\s*[!=]=/
-      .test(code);
-}
-
 /** The dropped changes of one batch, by position. */
 export class DroppedChanges {
   readonly #changes = new Map<number, [RowChange, ChangeForm]>();
-  readonly #isPlainFilter: boolean;
-
-  constructor(isPlainFilter: boolean) {
-    this.#isPlainFilter = isPlainFilter;
-  }
 
   formAt(position: number): ChangeForm | undefined {
     return this.#changes.get(position)?.[1];
@@ -107,16 +80,10 @@ export class DroppedChanges {
     return change ? "call" : "end";
   }
 
-  /** Notes the answer to a further call. After a stop, the next attempt begins with the change itself. */
+  /** Notes the answer to a further call. */
   advance(position: number, answer: Answer): FollowUp {
     const [change, form] = this.#changes.get(position)!;
     const next = nextForms[answer][form];
-    const isUnclear = change.op === "delete" && next === "delete" &&
-      (change.isPartial || form !== "insert");
-    if (isUnclear && !this.#isPlainFilter) {
-      this.#changes.delete(position);
-      return "stop";
-    }
     if (next) this.#changes.set(position, [change, next]);
     return next ? "call" : "end";
   }

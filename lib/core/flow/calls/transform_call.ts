@@ -15,8 +15,6 @@ import {
   type ChangeForm,
   DroppedChanges,
   type FollowUp,
-  isPlainFilter,
-  unclearDelete,
 } from "./dropped_changes.ts";
 import { KeptRemovals } from "./kept_removals.ts";
 import { batchCodec } from "../../../../proto/shared_codecs.ts";
@@ -313,22 +311,13 @@ export class TransformCall implements StageCall {
   #drop(position: number): void {
     if (!this.#settings.stopsAtFailure) return this.#end(position);
     const batch = this.#batch, { view } = batch.buffer(position);
-    const { hosted } = this.#settings.selector;
-    const code = hosted?.kind === "function" ? hosted.code : undefined;
-    batch.dropped ??= new DroppedChanges(isPlainFilter(code));
+    batch.dropped ??= new DroppedChanges();
     const index = batch.indexes[position]!;
     this.#follow(batch.dropped.drop(position, view, index), position);
   }
 
   #follow(step: FollowUp, position: number): void {
     if (step === "end") return this.#end(position);
-    if (step === "stop") {
-      return this.#batch.fail(
-        position,
-        RecordStatus.FailedForGood,
-        unclearDelete,
-      );
-    }
     this.#batch.setOutputs(position, 0, 0);
     this.#again.push(position);
   }

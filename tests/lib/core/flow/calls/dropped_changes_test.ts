@@ -1,7 +1,6 @@
 import { assertEquals } from "@std/assert";
 import {
   DroppedChanges,
-  isPlainFilter,
 } from "../../../../../lib/core/flow/calls/dropped_changes.ts";
 import { RecordView } from "../../../../../proto/record_view.ts";
 import { batchCodec } from "../../../../../proto/shared_codecs.ts";
@@ -17,7 +16,7 @@ Deno.test("a dropped change becomes an insert, and then a delete", () => {
     })),
   });
   const view = new RecordView().reset(bytes).addBatch(0, bytes.length);
-  const dropped = new DroppedChanges(false), all = [0, 1, 2];
+  const dropped = new DroppedChanges(), all = [0, 1, 2];
   assertEquals(all.map((at) => dropped.drop(at, view, at)), [
     "end",
     "call",
@@ -31,32 +30,4 @@ Deno.test("a dropped change becomes an insert, and then a delete", () => {
     "s.t.delete",
   ]);
   assertEquals(dropped.isQuestion(2), false);
-});
-
-Deno.test("code that could look for a delete is no plain filter", () => {
-  const plain = [
-    "r.json.after?.agrees ? r : null",
-    "after && after.agrees ? r : null",
-    "!r.json.after?.agrees ? null : r",
-    "r.json.table === 'public.audit' ? null : r",
-  ];
-  const others = [
-    undefined,
-    "const row = r.json.after; if (!row) return null",
-    ...[
-      "op === 'insert'",
-      "r.json.after",
-      "!r.text.includes('delete')",
-      "(await fetch(url, { body: r.text })).ok",
-    ].map((test) => `table === 'public.orders' && ${test} ? r : null`),
-    ...[
-      "op === 'delete'",
-      "r.recordType.endsWith('.delete')",
-      "before",
-      "!after",
-      "!r.json.after",
-      "after === null",
-    ].map((test) => `${test} ? null : after?.agrees ? r : null`),
-  ];
-  assertEquals([...plain, ...others].filter(isPlainFilter), plain);
 });
