@@ -37,6 +37,13 @@ export const tableMutants: readonly Mutant[] = [
     'return "dead_letter"',
   ),
   mutant(
+    "the server guesses the unit of an interval",
+    values,
+    "connectors/shared/sql/times.ts",
+    "!bareNumber.test(text) ||",
+    "true ||",
+  ),
+  mutant(
     "the server guesses the month",
     values,
     "connectors/shared/sql/times.ts",

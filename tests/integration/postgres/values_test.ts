@@ -213,6 +213,24 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     },
   );
 
+  await t.step("lets the server guess no unit of an interval", async () => {
+    await sql`create domain wait as interval`;
+    await sql`create table spans (i interval, w wait, many interval[], days interval day)`;
+    await using sink = await open({ table: "spans" });
+    const bare = "must have a unit";
+    await assertResults(sink, {
+      '{"i":90000000}': bare,
+      '{"i":"-1.5"}': bare,
+      '{"i":9007199254740993}': bare,
+      '{"w":90}': bare,
+      '{"many":["1 day",90]}': bare,
+      '{"i":"90 seconds","w":0,"many":["PT1M",null],"days":5}': "ok",
+    });
+    assertEquals(await rows("spans"), [
+      '(00:01:30,00:00:00,"{00:01:00,NULL}","5 days")',
+    ]);
+  });
+
   await t.step(
     "reads an empty text as NULL if the type has no empty value",
     async () => {

@@ -92,6 +92,8 @@ const spellingOutputs = /^(float[48]out|numeric_out|jsonb?_out)$/;
 /** Arrays, booleans, rows, times, enums, shapes, addresses, numbers, ranges and intervals. */
 const neverEmptyCategories = "ABCDEGINRT";
 const neverEmptyOutputs = /^(uuid|macaddr8?|pg_lsn)_out$/;
+/** An interval such as `interval day`, which reads 5 as five days. */
+const oneUnit = /^interval \w+(\(\d\))?(\[\])?$/;
 const clockSql = /now\(\)|_timestamp\(\)|CURRENT_TIME|LOCALTIME/;
 const roundingSql = /date_(trunc|bin)\(|::date\b/;
 
@@ -144,6 +146,8 @@ function columnOf(
     neverEmptyCategories.includes(category) && !column.hasEmptyLabel;
   const chosen = chosenIn(column.comment, type);
   const mayCopy = column.maySelect && column.mayInsert;
+  const needsUnit = output === "interval_out" &&
+    !oneUnit.test(column.valueType);
   return {
     input: isCast ? "text" : /^jsonb?$/.test(bareType) ? "json" : "member",
     keepsSpelling: spellingOutputs.test(output),
@@ -157,6 +161,7 @@ function columnOf(
     isRequired: column.isNotNull && !column.hasDefault && mayCopy,
     mayCopy,
     ...column,
+    ...needsUnit && { needsUnit, isTime: true },
     ...chosen && {
       isTime: false,
       keepsSpelling: !column.isText,

@@ -41,6 +41,8 @@ export interface StoredColumn {
   /** These two also hold for domains and arrays of such types. */
   readonly isText: boolean;
   readonly isTime: boolean;
+  /** True for an interval whose type does not give a number its unit. It counts as a time. */
+  readonly needsUnit?: boolean;
   /** True for a type that reads bytes from hex text. */
   readonly isBytes?: boolean;
   /** True for a time without a time zone. */

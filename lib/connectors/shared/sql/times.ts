@@ -6,6 +6,7 @@
  *   1767220101                      any         refused, because the server reads 176722-01-01
  *   "2026-04-03T10:00:00+02:00"     timestamp   "2026-04-03T08:00:00", because the server would drop the offset
  *   "2026-04-03 10:00 CEST"         timestamp   refused, for the same reason
+ *   90000000                        interval    refused, because the server would guess the unit
  */
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { optionText } from "../../../base/option_words.ts";
@@ -15,6 +16,7 @@ import type { Column } from "./table.ts";
 const char = { quote: 34, plus: 43, minus: 45, zero: 48, colon: 58, Z: 90 };
 /** `20260131` and `134500` are ISO 8601. More digits are a Unix time. */
 const unixTime = /^\s*[+-]?\d{9,}(\.\d*)?\s*$/;
+const bareNumber = /^\s*[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?\s*$/i;
 /** As Unix times, these numbers would be in August 1970. */
 const compactDay = /^(19|20)\d\d(0[1-9]|1[012])(0[1-9]|[12]\d|3[01])$/;
 /** A date of three numbers that does not begin with four digits. */
@@ -56,6 +58,7 @@ export function isPlainTime(
 /** The value to send to a column of dates or times. Throws InvalidArgument if the server would misread it. */
 export function exactTime(column: Column, value: unknown): unknown {
   if (Array.isArray(value)) return value.map((each) => exactTime(column, each));
+  if (column.needsUnit) return withUnit(column, value);
   const refusal = (found: string, step: string) =>
     new ConveyorError(
       Code.InvalidArgument,
@@ -93,6 +96,20 @@ export function utcMinute(local: string, offset: string): string | undefined {
   const utc = new Date(`${local}${offset.slice(0, 3)}:${minutes}`).toJSON();
   const exists = new Date(`${local}Z`).toJSON()?.startsWith(local);
   return exists ? utc?.slice(0, local.length) : undefined;
+}
+
+/** Zero is the same in each unit. */
+function withUnit({ name, type }: Column, value: unknown): unknown {
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  if (!bareNumber.test(text) || Number(text) === 0) return value;
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `The value for column ${
+      quote(name)
+    } (${type}) must have a unit, as in "90 seconds", found ${
+      quote(text)
+    }. Add the unit in a function`,
+  );
 }
 
 function isUnixTime(value: unknown): boolean {
