@@ -345,7 +345,7 @@ export type PipelineConnector = {
     columns?: { [name: string]: string } | undefined;
     /** A `String` column that gets the idempotency key. */
     id_column?: string | undefined;
-    /** What happens to a record that has a field without a column. Default: `dead_letter`. */
+    /** What happens to a record that has a field without a column. Default: a wait or a dead letter, by the source. */
     unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** Under `once`: `false` adds to a target with data. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
@@ -1308,7 +1308,7 @@ export type PipelineConnector = {
     version?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a record that has a field without a column. Default: `dead_letter`; with `create` a new column. */
+    /** What happens to a record that has a field without a column. Default: a wait or a dead letter, by the source; with `create` a new column. */
     unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
@@ -1675,7 +1675,7 @@ export type PipelineConnector = {
     version?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a record that has a field without a column. Default: `dead_letter`; with `create` a new column. */
+    /** What happens to a record that has a field without a column. Default: a wait or a dead letter, by the source; with `create` a new column. */
     unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** Removes the zero bytes of a text, which PostgreSQL cannot store. Otherwise its record is a dead letter. Default: `false`. */
     remove_zero_bytes?: boolean | undefined;
@@ -2213,7 +2213,7 @@ export type PipelineConnector = {
     version?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a record that has a field without a column. Default: `dead_letter`; with `create` a new column. */
+    /** What happens to a record that has a field without a column. Default: a wait or a dead letter, by the source; with `create` a new column. */
     unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** With `create`, a column that gets numbers and texts keeps both as they are. Otherwise it becomes text. Default: `false`. */
     mixed_columns?: boolean | undefined;

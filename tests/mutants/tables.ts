@@ -3,6 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 const loads = "integration/sql/table_loads";
 const rows = "integration/sql/lost_rows";
+const changes = "integration/sql/source_changes";
 const values = "integration/postgres/values";
 const stored = "stored/0e33c0539_tables";
 const clickHouse = "integration/clickhouse/clickhouse";
@@ -150,9 +151,37 @@ export const tableMutants: readonly Mutant[] = [
   ),
   mutant(
     "an updated key leaves its old row",
-    rows,
+    changes,
     "connectors/shared/sql/rows.ts",
-    "refuseKeyUpdate(batch, i, table.name, this.#keyAt);",
+    "noteOldKey(cells, table, i);",
+    "{}",
+  ),
+  mutant(
+    "a later record passes a refused key",
+    changes,
+    "connectors/shared/sql/rows.ts",
+    "if (block) throw block;",
+    "",
+  ),
+  mutant(
+    "a new column makes dead letters",
+    changes,
+    "connectors/shared/sink/unknown_fields.ts",
+    "if (lacks.length === 0)",
+    "if (true)",
+  ),
+  mutant(
+    "a notice is a dead letter",
+    changes,
+    "connectors/shared/sql/rows.ts",
+    "if (!isNotice(batch, i)) ",
+    "",
+  ),
+  mutant(
+    "a null needs a column",
+    changes,
+    "connectors/shared/sink/unknown_fields.ts",
+    "first === char.n ||",
     "",
   ),
   mutant(
@@ -215,7 +244,7 @@ export const tableMutants: readonly Mutant[] = [
     "ClickHouse drops a field of a tuple",
     clickHouse,
     "connectors/clickhouse/tuples.ts",
-    "if (!isClosed) continue;",
+    "if (!isClosed || isNull) continue;",
     "continue;",
   ),
 ];

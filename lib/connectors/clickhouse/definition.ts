@@ -65,7 +65,7 @@ const options = group({
     text(),
     "A `String` column that gets the idempotency key.",
   ),
-  unknown_fields: unknownFieldsField("`dead_letter`"),
+  unknown_fields: unknownFieldsField("a wait or a dead letter, by the source"),
   require_empty: optional(
     parsed(
       "must be false, because the sink cannot write all records or none",

@@ -27,6 +27,8 @@ export type RequireFit = (
 export class Fits {
   /** For each column that takes values, its check. Null if only a null needs one. */
   readonly checks: Map<string, RequireFit | null> = new Map();
+  /** True if the server skips a field without a column. */
+  readonly ignoresFields: boolean;
   readonly #warningCounts: WarningCounts;
   readonly #options: ClickHouseOptions;
   /** The types of the columns that have neither null nor a default. */
@@ -42,6 +44,7 @@ export class Fits {
   ) {
     this.#warningCounts = warningCounts;
     this.#options = options;
+    this.ignoresFields = ignoresUnknownFields(options);
     for (const column of columns.filter(({ isComputed }) => !isComputed)) {
       const { name, type, defaultSql } = column, lower = name.toLowerCase();
       this.checks.set(name, this.#checkOf(column, dialect));
@@ -75,13 +78,12 @@ export class Fits {
 
   /** Throws InvalidArgument, unless a field without a column may be left out. */
   requireIgnored(field: string): void {
-    if (ignoresUnknownFields(this.#options)) return;
+    if (this.ignoresFields) return;
     throw unknownFieldRefusal(field, quote(this.#options.table));
   }
 
   #checkOf({ name, type }: Column, dialect: Dialect): RequireFit | null {
-    const ignoresFields = ignoresUnknownFields(this.#options);
-    const check = checkOfType(type, dialect, ignoresFields);
+    const check = checkOfType(type, dialect, this.ignoresFields);
     const rounds = roundingOfType(type);
     const isEmptyNull =
       /^(LowCardinality\()?Nullable\((?!String|FixedString|Enum)/.test(type);

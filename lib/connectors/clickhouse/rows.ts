@@ -9,7 +9,7 @@ import {
   scanJson,
 } from "../../core/records/json/json_scan.ts";
 import { objectLine, scanObject } from "../shared/formats/row_writer.ts";
-import { refuseKeyUpdate } from "../shared/sink/key_updates.ts";
+import { blockKeyUpdate } from "../shared/sink/key_updates.ts";
 import {
   deleteRefusal,
   hidesDeletes,
@@ -17,6 +17,7 @@ import {
   requireShown,
   reshapedRemoval,
 } from "../shared/sink/removals.ts";
+import { meansNull } from "../shared/sink/unknown_fields.ts";
 import type { Encode } from "../shared/sink/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 import type { WarningCounts } from "./warning_counts.ts";
@@ -36,13 +37,14 @@ export function rowEncoder(
     ? tableColumns.filter(({ isKey }) => isKey)
     : [];
   const keyAt = (batch: BatchView, i: number) =>
-    key.map(({ name }) =>
-      options.columns
+    key.map(({ name }) => ({
+      names: [name],
+      value: options.columns
         ? options.columns.get(name)?.(batch, i)
-        : Object(payloadJson(batch, i))[name]
-    );
+        : Object(payloadJson(batch, i))[name],
+    }));
   return (batch, i, out) => {
-    if (key.length > 0) refuseKeyUpdate(batch, i, options.table, keyAt);
+    if (key.length > 0) blockKeyUpdate(batch, i, options.table, keyAt);
     const removal = reshapedRemoval(batch, i);
     if (removal) {
       const written = fields.map((field) => field(batch, i));
@@ -127,9 +129,12 @@ function requireMembersFit(
     if (requireFit === undefined) {
       const twin = fits.twinOf(name);
       if (twin === undefined || hasRival(batch, i, name, twin, fits)) {
-        fits.requireIgnored(name);
+        const isEmpty = meansNull(batch, i, { name, start, end });
+        if (!isEmpty) fits.requireIgnored(name);
         // Some servers ignore case, and would take the field for a repeated one.
-        if (twin !== undefined) (changes ??= {})[name] = undefined;
+        if (twin !== undefined || !fits.ignoresFields) {
+          (changes ??= {})[name] = undefined;
+        }
         continue;
       }
       (changes ??= {})[name] = undefined;

@@ -19,6 +19,7 @@ import {
   repeatingBeforeHalving,
   unknownFault,
 } from "../shared/sink/unknown_fault.ts";
+import { lackedColumn } from "../shared/sink/unknown_fields.ts";
 import { ValueWarnings } from "../shared/sink/value_warnings.ts";
 import {
   type Encode,
@@ -136,7 +137,7 @@ class Inserts {
   readonly #dialect: Dialect;
   readonly #warnings: ValueWarnings;
   readonly #warningCounts = new WarningCounts();
-  readonly #targetKeys: TargetKeys | undefined;
+  readonly #stage: StageContext;
   #table!: Table;
   /** Undefined until it is read for `#table`. */
   #behind: Behind | undefined;
@@ -154,7 +155,7 @@ class Inserts {
     stage: StageContext,
   ) {
     this.#warnings = new ValueWarnings(stage);
-    this.#targetKeys = stage.targetKeys;
+    this.#stage = stage;
     this.#dialect = dialect;
     this.#server = server;
     this.#options = options;
@@ -166,7 +167,7 @@ class Inserts {
       await this.#describe();
     }
     const { selects, key } = this.#behind ??= await this.#lookBehind();
-    await this.#targetKeys?.note(key, this.#table.name);
+    await this.#stage.targetKeys?.note(key, this.#table.name);
     const encode = this.#encode;
     this.#warningCounts.take(0);
     let sent: readonly number[] = [];
@@ -182,7 +183,7 @@ class Inserts {
         this.#warnings.add(...warning, { table: this.#table.name });
       }
       return [];
-    });
+    }, (refusals) => this.#requireColumns(batch, refusals, !!key?.length));
     if (sent.length === batch.count) return failures;
     // A column may have become wider. The other rows are stored, so an error must not fail the batch.
     await this.#describe().catch(() => {});
@@ -190,6 +191,21 @@ class Inserts {
     return failures.map((failure) =>
       sent.includes(failure.from) ? failure : failureAt(failure.from)
     );
+  }
+
+  /** Throws if the batch must wait for a column. */
+  async #requireColumns(
+    batch: BatchView,
+    refusals: readonly Failure[],
+    replaces: boolean,
+  ): Promise<void> {
+    const hasKey = replaces || this.#table.engine.includes("Replacing");
+    if (!hasKey || this.#options.unknown_fields === "dead_letter") return;
+    const errors = refusals.map(({ from, error }) => [from, error] as const);
+    const lack = await lackedColumn(batch, errors, this.#stage);
+    if (!lack) return;
+    this.#describedMs = -Infinity;
+    throw lack;
   }
 
   async #lookBehind(): Promise<Behind> {

@@ -32,7 +32,8 @@ export function tupleCheck(
         : undefined;
       const place = name === undefined ? at : places.get(name);
       if (place === undefined) {
-        if (!isClosed) continue;
+        const isNull = json.bytes[parts.valueStarts[at]!] === "n".charCodeAt(0);
+        if (!isClosed || isNull) continue;
         return `must have no field ${
           quote(name)
         }, unless the sink has unknown_fields: ignore`;

@@ -28,7 +28,7 @@ import {
   type Encoded,
   writeEncoded,
 } from "../shared/sink/write_encoded.ts";
-import { refuseKeyUpdate } from "../shared/sink/key_updates.ts";
+import { blockKeyUpdate } from "../shared/sink/key_updates.ts";
 import { requireShown, reshapedRemoval } from "../shared/sink/removals.ts";
 import { payloadJson } from "../../core/records/field.ts";
 import { deletedKey } from "../shared/sql/tombstones.ts";
@@ -247,6 +247,7 @@ function documentEncoder(
   const document = id?.jsonPath?.join(".") === "_id"
     ? lineWithoutId()
     : objectLine;
+  const names = id?.jsonPath?.slice(-1) ?? [];
   return (batch, i, out) => {
     const isDelete = deletes(options, batch, i);
     // A payload that is no document has no id either, and its own fault says more.
@@ -254,7 +255,7 @@ function documentEncoder(
     const index = indexOf(batch, i), given = idIn(index, i);
     const removal = !isDelete && reshapedRemoval(batch, i);
     if (removal) requireShown(removal, [payloadJson(batch, i)], index);
-    if (id) refuseKeyUpdate(batch, i, index, () => [given]);
+    if (id) blockKeyUpdate(batch, i, index, () => [{ names, value: given }]);
     out.text(isDelete ? '{"delete":{"_index":' : start);
     out.text(JSON.stringify(index));
     if (given !== undefined) out.text(',"_id":').text(JSON.stringify(given));

@@ -15,6 +15,7 @@ import { nonFiniteIn, numberIn } from "../shared/column_types/number_text.ts";
 import { bufferOf } from "../shared/connection/node_buffer.ts";
 import { type Cells, char, hasEscape } from "../shared/sql/cells.ts";
 import { conflictClause, keptColumns, namesOf } from "../shared/sql/clauses.ts";
+import { moveStatements, movingColumns } from "../shared/sql/row_moves.ts";
 import type { Rows } from "../shared/sql/rows.ts";
 import type { Column, Table } from "../shared/sql/table.ts";
 import { markedBlobStart } from "./blob_mark.ts";
@@ -47,6 +48,7 @@ export class Inserts {
   run(indexes: readonly number[]): void {
     const table = this.#table;
     for (const run of this.#cells.runs(indexes, false)) {
+      if (this.#cells.moves(run[0]!)) this.#move(run[0]!);
       const given = this.#cells.given(table.columns, run);
       const isDelete = this.#cells.deletes?.has(run[0]!);
       const many = isDelete ? 1 : statementRows(given, table);
@@ -77,6 +79,32 @@ export class Inserts {
       }
     }
     return from;
+  }
+
+  #move(i: number): void {
+    const table = this.#table;
+    const moving = movingColumns(table);
+    const fresh = new Array<SQLInputValue>(moving.length).fill(null);
+    this.#fill(fresh, moving, [i], 0);
+    const values = [
+      ...table.keyColumns.map((it) =>
+        this.#valueOf(it, i, this.#cells.oldKeys)
+      ),
+      ...fresh,
+    ];
+    for (
+      const sql of moveStatements(
+        table,
+        values.map((_, k) => `?${k + 1}`),
+      )
+    ) {
+      const statement = this.#database.prepared(sql);
+      try {
+        statement.run(...values);
+      } catch (error) {
+        throw this.#database.writeError(sql, error);
+      }
+    }
   }
 
   /** Takes the values of as many rows as fit. The usual value is a text in a record that is plain ASCII. */
@@ -122,8 +150,12 @@ export class Inserts {
         !!column.chosen && !keyColumns.includes(column));
   }
 
-  #valueOf(column: Column<SqliteColumn>, i: number): SQLInputValue {
-    const cells = this.#cells, cell = cells.cell(column, i);
+  #valueOf(
+    column: Column<SqliteColumn>,
+    i: number,
+    cells = this.#cells,
+  ): SQLInputValue {
+    const cell = cells.cell(column, i);
     const start = cells.ranges[cell]!, end = cells.ranges[cell + 1]!;
     if (end === 0) return null;
     const source = end < 0 ? cells.made : cells.batch, size = Math.abs(end);

@@ -233,7 +233,11 @@ export class TableSession implements Session {
         rows,
         indexes,
         call,
-        (inserts) => indexes.map((i) => this.#insertAlone(inserts, i)),
+        (inserts) =>
+          indexes.map((i) => {
+            const refusal = this.#insertAlone(inserts, i);
+            return refusal && rows.passable(i, refusal);
+          }),
       );
       refusals.forEach((refusal, at) => {
         if (refusal) call.refuse(indexes[at]!, refusal);
@@ -242,7 +246,9 @@ export class TableSession implements Session {
     } catch (error) {
       const refusal = refusalOf(error);
       if (!refusal) throw error;
-      if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
+      if (indexes.length === 1) {
+        return call.refuse(indexes[0]!, rows.passable(indexes[0]!, refusal));
+      }
       await nextTurn();
       const half = indexes.length >> 1;
       await this.#writeEach(rows, indexes.slice(0, half), call);

@@ -66,7 +66,7 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     );
   });
 
-  await step("a replacing table refuses an updated key", async () => {
+  await step("a replacing table blocks at an updated key", async () => {
     await sql(
       "CREATE TABLE moved (n Int8) ENGINE ReplacingMergeTree ORDER BY n",
     );
@@ -76,8 +76,26 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
       recordType: "s.t.update",
       metadata: { "change.old_key": '{"n":1}', "change.new_key": '{"n":2}' },
     };
-    assertMatch(`${await sink.write([update])}`, /changes the key/);
+    const { message } = await rejection(
+      sink.write([update, '{"n":2}']),
+      Code.Unavailable,
+    );
+    assertMatch(message, /changes the key/);
     assertEquals(await sql("SELECT count() FROM moved"), "0");
+  });
+
+  await step("a replacing table waits for a column with values", async () => {
+    const feeders = () => Promise.resolve("databases" as const);
+    await using sink = await openSink(driver, options("moved"), {
+      ...stageOf(),
+      feeders,
+    });
+    assertEquals(await sink.write(['{"n":1,"note":null}']), ["ok"]);
+    const records = ['{"n":2,"note":"a"}', '{"n":3}'];
+    await rejection(sink.write(records), Code.FailedPrecondition);
+    assertEquals(await sql("SELECT n FROM moved"), "1");
+    await sql("ALTER TABLE moved ADD COLUMN note String");
+    assertEquals(await sink.write(records), ["ok", "ok"]);
   });
 
   await step("sink says by which parts its table replaces rows", async () => {

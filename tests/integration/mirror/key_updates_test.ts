@@ -1,4 +1,5 @@
-/** A mirror moves the row of an updated key. A table beside it makes a dead letter, because it would keep the old row. */
+/** A mirror moves the row of an updated key, and so does a table beside it. */
+import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -68,9 +69,12 @@ async function assertKeyUpdate(
   await until(() => hasKey("1"));
   await run("update users set id = 2");
   await until(() => hasKey("2"));
-  await until(async () =>
-    (await router.ctl("letters", "list")).stdout.includes("changes the key")
+  await until(() => existsSync(table.path));
+  using plain = new DatabaseSync(table.path, { timeout: 30_000 });
+  const ids = () => plain.prepare("select id from plain").all();
+  await until(() =>
+    plain.prepare("select 1 from sqlite_schema").get() &&
+    ids().some(({ id }) => id === 2)
   );
-  using plain = new DatabaseSync(table.path);
-  assertEquals(plain.prepare("select id from plain").all(), [{ id: 1 }]);
+  assertEquals(ids(), [{ id: 2 }]);
 }

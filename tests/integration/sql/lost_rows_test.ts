@@ -49,12 +49,12 @@ testOrSkip(postgresMissing, "rows of databases", async (t) => {
       function: `export default ({ json }) => ({ ${type} json: json.after })`,
     });
     const ways = [
-      [{}, { columns }, 1, `${first} a`],
-      [{ flat: flat() }, {}, 1, `${first} a`],
-      [{ flat: flat("recordType: 'user',") }, {}, 0, `${first} a,${second} a`],
-      [{}, { columns, key: ["mail"] }, 0, `${second} a`],
+      [{}, { columns }, `${second} a`],
+      [{ flat: flat() }, {}, `${second} a`],
+      [{ flat: flat("recordType: 'user',") }, {}, `${first} a,${second} a`],
+      [{}, { columns, key: ["mail"] }, `${second} a`],
     ] as const;
-    for (const [n, [between, more, code, rows]] of ways.entries()) {
+    for (const [n, [between, more, rows]] of ways.entries()) {
       using shop = new Shop();
       await sql`delete from users`;
       shop.pipeline({
@@ -65,8 +65,7 @@ testOrSkip(postgresMissing, "rows of databases", async (t) => {
       await shop.ends(0);
       await sql.unsafe(`insert into users values (${first}, 'a');
         update users set mail = 'a'; update users set id = ${second}`);
-      const printed = await shop.ends(code);
-      if (code) assertMatch(printed, /changes the key.*another recordType/);
+      await shop.ends(0);
       assertEquals(shop.query("select id || '', mail from t order by 1"), rows);
     }
   });
@@ -120,7 +119,7 @@ testOrSkip(postgresMissing, "rows of databases", async (t) => {
       `copy ${url} ${url} --table ${table} --into target --replace`;
     const rows = async () => `${await sql`table target`.values()}`;
     assert(!(await shop.ends(0, copy("twice"))).includes("generated or"));
-    assertMatch(await shop.ends(1, copy("plain")), /computes it/);
+    assertMatch(await shop.ends(78, copy("plain")), /computes it/);
     assertEquals(await rows(), "2,4");
     await shop.ends(0, `${copy("plain")} --write {"unknown_fields":"ignore"}`);
     assertEquals(await rows(), "1,2");

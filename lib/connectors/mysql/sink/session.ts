@@ -97,13 +97,11 @@ export class TableSession {
         const reason = error.errno === 1690 && error.message.includes("exp(if(")
           ? "another row has the same value in a second unique key"
           : wordsOf(error);
-        return call.refuse(
-          indexes[0]!,
-          new ConveyorError(
-            Code.InvalidArgument,
-            `MySQL refused the row: ${reason}`,
-          ),
+        const refusal = new ConveyorError(
+          Code.InvalidArgument,
+          `MySQL refused the row: ${reason}`,
         );
+        return call.refuse(indexes[0]!, rows.passable(indexes[0]!, refusal));
       }
       await inHalves(
         indexes,

@@ -1,7 +1,9 @@
 /** Makes the statements that write rows. */
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { textIn } from "../../shared/column_types/number_text.ts";
+import type { Cells } from "../../shared/sql/cells.ts";
 import { keptColumns } from "../../shared/sql/clauses.ts";
+import { moveStatements, movingColumns } from "../../shared/sql/row_moves.ts";
 import type { Rows } from "../../shared/sql/rows.ts";
 import type { Column, Table } from "../../shared/sql/table.ts";
 import { quoted } from "../connection.ts";
@@ -31,6 +33,19 @@ export function* statementsOf(
         packetBytes - 2 * (head.length + tail.length),
       );
       if (!values) continue;
+      if (cells.moves(i)) {
+        const oldKey = valuesOf(
+          rows,
+          table.keyColumns,
+          i,
+          Infinity,
+          cells.oldKeys,
+        )!;
+        const fresh = movingColumns(table).map((it) =>
+          values[given.indexOf(it)]!
+        );
+        yield* moveStatements(table, [...oldKey, ...fresh], quoted);
+      }
       const isKey = (row: string) =>
         table.keyColumns.map((each) =>
           `${row}.${quoted(each.name)} = ${values[given.indexOf(each)]}`
@@ -91,11 +106,13 @@ export function conflictClause(
 }
 
 function valuesOf(
-  { cells, refusals, table }: Rows,
+  rows: Rows,
   given: readonly Column<MySqlColumn>[],
   i: number,
   bytesMax: number,
+  cells: Cells = rows.cells,
 ): string[] | undefined {
+  const { refusals, table } = rows;
   try {
     let size = 0;
     const values = given.map((column) => {
@@ -128,6 +145,6 @@ function valuesOf(
     );
   } catch (error) {
     if (!(error instanceof ConveyorError)) throw error;
-    refusals.set(i, error);
+    refusals.set(i, rows.passable(i, error));
   }
 }

@@ -8,6 +8,7 @@ import {
   keptColumns,
   namesOf,
 } from "../../shared/sql/clauses.ts";
+import { moveStatements } from "../../shared/sql/row_moves.ts";
 import type { Column, Table } from "./table.ts";
 
 /** The values of one column in one statement. */
@@ -17,12 +18,25 @@ export interface Parameter {
   readonly count: number;
   /** True if the values are the keys of rows to delete. */
   readonly isDelete: boolean;
+  /** True if the value is of the old key of a row that moves. */
+  readonly isOldKey?: boolean;
   readonly bytes: Uint8Array;
 }
 
 /** In a parameter, the byte between two values, and the byte for NULL. */
 export const separator = 1;
 export const nullMark = 2;
+
+/** Each statement takes all the parameters. */
+export function statementsOf(
+  parameters: readonly Parameter[],
+  table: Table,
+  onConflict: Table["onConflict"],
+): string[] {
+  return parameters[0]!.isOldKey
+    ? moveStatements(table, singleValues(parameters))
+    : [insertOf(parameters, table, onConflict)];
+}
 
 export function insertOf(
   parameters: readonly Parameter[],
@@ -65,9 +79,7 @@ export function argumentOf({ count, bytes }: Parameter): Uint8Array | null {
 }
 
 function selectOf(parameters: readonly Parameter[]): string {
-  if (parameters[0]!.count === 1) {
-    return `select ${parameters.map((each, k) => typed(each, `$${k + 1}`))}`;
-  }
+  if (parameters[0]!.count === 1) return `select ${singleValues(parameters)}`;
   const texts = parameters.map((_, k) =>
     `unnest(string_to_array($${
       k + 1
@@ -75,6 +87,10 @@ function selectOf(parameters: readonly Parameter[]): string {
   );
   const values = parameters.map((each, k) => typed(each, `c${k}`));
   return `select ${values} from (select ${texts}) as texts`;
+}
+
+function singleValues(parameters: readonly Parameter[]): string[] {
+  return parameters.map((each, k) => typed(each, `$${k + 1}`));
 }
 
 /** A cast to `varchar(2)` would cut a value. With the bare type, the INSERT refuses the value. */

@@ -6,6 +6,7 @@ import {
 import { fieldJson } from "../../../core/records/field.ts";
 import { JsonFlag } from "../../../core/records/json/json_scan.ts";
 import { type Cells, char, hasEscape } from "../../shared/sql/cells.ts";
+import { movingColumns } from "../../shared/sql/row_moves.ts";
 import { nullMark, type Parameter, separator } from "./inserts.ts";
 import type { Column, Rows } from "./table.ts";
 
@@ -19,12 +20,25 @@ export function parametersOf(
   oneRowEach: boolean,
 ): Parameter[][] {
   const runs = oneRowEach ? indexes.map((i) => [i]) : cells.runs(indexes, true);
-  return runs.map((run) =>
-    cells.given(table.columns, run).map((column) =>
-      parameterOf(cells, column, run, column.input, out) ??
-        parameterOf(cells, column, run, "member", out)!
-    )
-  );
+  const of = (
+    source: Cells,
+    columns: readonly Column[],
+    run: readonly number[],
+  ) =>
+    columns.map((column) =>
+      parameterOf(source, column, run, column.input, out) ??
+        parameterOf(source, column, run, "member", out)!
+    );
+  return runs.flatMap((run) => {
+    const insert = of(cells, cells.given(table.columns, run), run);
+    const first = run.slice(0, 1);
+    if (!cells.moves(first[0]!)) return [insert];
+    const oldKey = of(cells.oldKeys!, table.keyColumns, first).map((each) => ({
+      ...each,
+      isOldKey: true,
+    }));
+    return [[...oldKey, ...of(cells, movingColumns(table), first)], insert];
+  });
 }
 
 /** Undefined if the values cannot be sent as text. JSON escapes the marks, so it always fits. */

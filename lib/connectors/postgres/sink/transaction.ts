@@ -8,7 +8,7 @@ import { TableChanged } from "../../shared/sql/table_keeper.ts";
 import { type Queries, type Sql, textParameter } from "../database.ts";
 import { postgresKeptBytesMax, postgresLockTimeoutMs } from "../limits.ts";
 import type { BatchCopy } from "./copied_rows.ts";
-import { argumentOf, insertOf, type Parameter } from "./inserts.ts";
+import { argumentOf, type Parameter, statementsOf } from "./inserts.ts";
 import { parametersOf } from "./parameters.ts";
 import { drawsIds, moveSequences, movesOf } from "./sequences.ts";
 import { type PostgresColumn, type Table, versionSql } from "./table.ts";
@@ -63,7 +63,7 @@ export async function commit(
         client,
         parts,
         (each, { rows: { table }, allRowsAreNew }) =>
-          insertOf(each, table, allRowsAreNew ? "error" : table.onConflict),
+          statementsOf(each, table, allRowsAreNew ? "error" : table.onConflict),
       ),
       ...parts.map(({ rows }) => versionOf(sql, rows.table)),
     ]).then((all) => {
@@ -128,7 +128,7 @@ export function versionOf(
 export function queriesOf(
   sql: Sql,
   parts: readonly Part[],
-  textOf: (parameters: readonly Parameter[], part: Part) => string,
+  textOf: (parameters: readonly Parameter[], part: Part) => readonly string[],
 ): Query[] {
   const out = parameterBytes.get(sql) ?? new ByteWriter();
   parameterBytes.set(sql, out);
@@ -136,14 +136,12 @@ export function queriesOf(
   // A buffer that grows step by step would leave as much garbage as it has bytes.
   out.reserve(parts.reduce((sum, part) => sum + payloadBytes(part), 0));
   return parts.flatMap((part) =>
-    parametersOf(part.rows, part.indexes, out, part.oneRowEach ?? false).map((
-      each,
-    ) =>
-      sql.unsafe(
-        textOf(each, part),
-        each.map((it) => textParameter(sql, argumentOf(it))),
+    parametersOf(part.rows, part.indexes, out, part.oneRowEach ?? false)
+      .flatMap((each) =>
+        textOf(each, part).map((text) =>
+          sql.unsafe(text, each.map((it) => textParameter(sql, argumentOf(it))))
+        )
       )
-    )
   );
 }
 

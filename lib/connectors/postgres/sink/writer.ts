@@ -209,7 +209,9 @@ class TableSession {
       }
       const part = { rows, indexes, oneRowEach: this.#oneRowEach };
       const convert = () =>
-        this.#sql.batch(queriesOf(this.#sql, [part], conversionOf));
+        this.#sql.batch(
+          queriesOf(this.#sql, [part], (it) => [conversionOf(it)]),
+        );
       const refusal = indexes.length > 0 && await rowFault(error, convert);
       if (!refusal) {
         const fault = writeFault(this.#options, error);
@@ -218,7 +220,9 @@ class TableSession {
             rows.table.version;
         throw isChanged ? new TableChanged(indexes[0]) : fault;
       }
-      if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
+      if (indexes.length === 1) {
+        return call.refuse(indexes[0]!, rows.passable(indexes[0]!, refusal));
+      }
       await inHalves(
         indexes,
         (half) => this.#writeInHalves(rows, half, call),

@@ -22,7 +22,7 @@ import type { Block } from "../../../core/records/blocks/block.ts";
 import type { DataType } from "../column_types/data_type.ts";
 import type { TypeRule } from "../column_types/usual_type.ts";
 import type { Pulse } from "../connection/pulse.ts";
-import type { KeyOrigins, SinksBehind } from "./facts.ts";
+import type { Feeders, KeyOrigins, SinksBehind } from "./facts.ts";
 import type { Listener, RequestReport } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { TimeAnswer, TimeQuestion } from "../source/start_time.ts";
@@ -72,6 +72,8 @@ export interface StageContext extends StageName {
   readonly sinksBehind?: () => Promise<SinksBehind>;
   /** For a sink with `aggregate`. An edit can change this answer too. */
   readonly keyOrigins?: () => Promise<KeyOrigins | undefined>;
+  /** For a sink whose table lacks a column. An edit can change this answer too. */
+  readonly feeders?: () => Promise<Feeders>;
   /** For a sink whose table is missing. Has a text if a new table would lack the rows behind a cursor. */
   readonly newTableRefusal?: () => Promise<string | undefined>;
 }

@@ -61,6 +61,9 @@ export interface SinksBehind {
   readonly resetSuffix?: string;
 }
 
+/** The sources whose records reach a sink. Senders are webhooks and services, which can each send other fields. */
+export type Feeders = "databases" | "senders" | "others";
+
 /** The names that go into the idempotency keys at a sink. */
 export interface KeyOrigins {
   readonly sources: readonly string[];
@@ -85,6 +88,8 @@ export interface Uses {
 
 interface SourceFacts {
   readonly reads?: ReadLocation;
+  /** True if it reads the rows or the changes of a database. */
+  readonly readsDatabase?: boolean;
   /** Set if it goes on from a cursor. */
   readonly input?: Input | undefined;
   /** The address on which it receives records. */

@@ -5,6 +5,7 @@ import { ByteWriter } from "../../../core/records/byte_writer.ts";
 import { spareBatchBytesMax } from "../../../core/records/batch_builder.ts";
 import { EncodeAgain } from "../formats/binary_format.ts";
 import type { Failure } from "../contract/contract.ts";
+import { BlockedKeyUpdate } from "./key_updates.ts";
 
 /** Appends record `i` to `out`. Throws if the record does not fit the format. */
 export type Encode = (batch: BatchView, i: number, out: ByteWriter) => void;
@@ -22,12 +23,14 @@ let spare: ByteWriter | undefined;
 
 /**
  * If `write` throws InvalidArgument for several records, the router sends the batch again in halves.
- * If it resolves without a failure, its bytes are reused or freed.
+ * If it resolves without a failure, its bytes are reused or freed. Before the write, `review` can throw for
+ * refusals that later records must not pass.
  */
 export async function writeEncoded(
   batch: BatchView,
   encode: Encode,
   write: (encoded: Encoded) => Promise<readonly Failure[] | void> | void,
+  review?: (refusals: readonly Failure[]) => Promise<void>,
 ): Promise<readonly Failure[]> {
   const out = spare ?? new ByteWriter();
   spare = undefined;
@@ -43,6 +46,7 @@ export async function writeEncoded(
       indexes.push(i);
       ends.push(out.length);
     } catch (error) {
+      if (error instanceof BlockedKeyUpdate) throw error;
       if (error instanceof EncodeAgain) {
         out.length =
           indexes.length =
@@ -56,6 +60,7 @@ export async function writeEncoded(
       refusals.push(failureAt(i, encodingFault(error)));
     }
   }
+  if (review && refusals.length > 0) await review(refusals);
   if (indexes.length === 0) return refusals;
   try {
     const failures = await write({ bytes: out.written, indexes, ends });

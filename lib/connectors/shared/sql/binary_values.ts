@@ -8,7 +8,7 @@ import { innermost } from "../column_types/data_type.ts";
 import { isLikeHex } from "../column_types/fitting.ts";
 import { certainHexChars } from "../column_types/limits.ts";
 import type { PipelineTypes } from "../contract/contract.ts";
-import { char } from "./cells.ts";
+import { type Cells, char } from "./cells.ts";
 import { announcedFor } from "./column_types.ts";
 import type { Rows } from "./rows.ts";
 import type { Column, Table } from "./table.ts";
@@ -42,7 +42,7 @@ export class BinaryValues {
       let records = 0;
       for (const [i, { texts, hex }] of found) {
         if (texts.some(isHex)) records++;
-        else rows.cells.setJson(column, i, JSON.stringify(hex));
+        else setHex(rows.cells, column, i, hex);
       }
       if (records === 0) rows.warnings.delete(column);
       else rows.warnings.set(column, { warning: hexWarning, records });
@@ -58,6 +58,13 @@ export class BinaryValues {
     if (isBase64) this.#known.add(column);
     return isBase64;
   }
+}
+
+/** An old key has the form of the new one. */
+function setHex(cells: Cells, column: Column, i: number, hex: unknown): void {
+  cells.setJson(column, i, JSON.stringify(hex));
+  const oldHex = hexOf(cells.oldKeys?.value(column, i));
+  if (oldHex) cells.oldKeys!.setJson(column, i, JSON.stringify(oldHex));
 }
 
 /** The values that can be Base64, by their rows. */

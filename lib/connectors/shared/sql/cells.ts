@@ -23,6 +23,8 @@ export class Cells {
   count = 0;
   /** The records that delete their row. Undefined if there is none. */
   deletes: Set<number> | undefined;
+  /** The key under which the table has the row, for each record that changes it. Undefined if there is none. */
+  oldKeys: Cells | undefined;
   readonly #table: Table;
   readonly batch: BatchView;
   /** The JSON of values that are not copied from a payload. All can use the null at its start. */
@@ -44,6 +46,7 @@ export class Cells {
   free(): void {
     (this.ranges.buffer as ArrayBuffer).transfer(0);
     this.made.free();
+    this.oldKeys?.free();
   }
 
   /** Sets a value that is a range of the batch. */
@@ -74,6 +77,11 @@ export class Cells {
     return this.ranges[this.cell(column, i) + 1] !== 0;
   }
 
+  /** True if record `i` changes the key of its row. */
+  moves(i: number): boolean {
+    return this.oldKeys?.has(this.#table.keyColumns[0]!, i) ?? false;
+  }
+
   /** The first byte of the JSON of a value, or 0 if it is missing. */
   firstByte(column: Column, i: number): number {
     const cell = this.cell(column, i);
@@ -95,7 +103,10 @@ export class Cells {
     return 2 * (index * this.batch.count + i);
   }
 
-  /** Splits rows into statements, which have one list of columns. With `keysOnce`, none updates a row twice. */
+  /**
+   * Splits rows into statements, which have one list of columns. With `keysOnce`, none updates a row twice.
+   * Only the first record of a statement `moves`.
+   */
   runs(indexes: readonly number[], keysOnce: boolean): (readonly number[])[] {
     const { columns, keyColumns, onConflict } = this.#table;
     const updates = onConflict === "update";
@@ -108,7 +119,10 @@ export class Cells {
     let run: number[] | undefined;
     for (const i of indexes) {
       const hash = splits ? this.#hash(keyColumns, i) : 0;
-      if (!run || hashes.has(hash) || !this.#areAlike(shape, run[0]!, i)) {
+      if (
+        !run || hashes.has(hash) || this.moves(i) ||
+        !this.#areAlike(shape, run[0]!, i)
+      ) {
         runs.push(run = []);
         hashes.clear();
       }

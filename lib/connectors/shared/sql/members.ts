@@ -104,12 +104,12 @@ export class Member {
 
 /**
  * Each of the first `count` strays gives its value to its twin, unless another field of the record could
- * also be meant. `onUnknown` gets the names of the other strays.
+ * also be meant. `onUnknown` gets the other strays.
  */
 export function placeStrays(
   strays: readonly Member[],
   count: number,
-  onUnknown: (name: string) => void,
+  onUnknown: (stray: Member) => void,
 ): void {
   for (let k = 0; k < count; k++) {
     const { twin } = strays[k]!;
@@ -125,7 +125,7 @@ export function placeStrays(
     if (twin?.claimant === stray) {
       twin.start = stray.start;
       twin.end = stray.end;
-    } else onUnknown(stray.name);
+    } else onUnknown(stray);
   }
 }
 

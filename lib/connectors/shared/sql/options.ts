@@ -130,7 +130,7 @@ export const rowFields: {
     { default: "dead_letter" },
   ),
   unknown_fields: unknownFieldsField(
-    "`dead_letter`; with `create` a new column",
+    "a wait or a dead letter, by the source; with `create` a new column",
   ),
 };
 

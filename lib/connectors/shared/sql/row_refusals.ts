@@ -84,6 +84,12 @@ export function fieldRefusal(
   return adds ? undefined : unknownFieldRefusal(field, name);
 }
 
+/** True if `create` adds a column for this field. */
+export function getsColumn(field: string, table: Table): boolean {
+  return table.unknownFields === "add" && !table.names.includes(field) &&
+    !table.cannotAdd?.(field);
+}
+
 function noColumnRefusal(field: string, { name, names }: Table): Error {
   const reason = names.length >= createdColumnsMax
     ? `the table has ${createdColumnsMax} columns or more`

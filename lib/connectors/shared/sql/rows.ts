@@ -13,17 +13,21 @@ import { metadataList } from "../../../core/records/metadata_list.ts";
 import { isTombstone } from "../../../core/records/tombstone.ts";
 import { warnedNamesMax } from "../limits.ts";
 import { folderFieldsOf } from "../sink/folder_fields.ts";
-import { refuseKeyUpdate } from "../sink/key_updates.ts";
+import { refusedUpdate } from "../sink/key_updates.ts";
+import { isNotice } from "../sink/notices.ts";
 import { deleteRefusal, refuseTombstone } from "../sink/removals.ts";
+import { meansNull } from "../sink/unknown_fields.ts";
 import { encodingFault } from "../sink/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { FlatFields, unavailable } from "./flat_fields.ts";
 import { bytesWarning, documentWarning } from "./text_warnings.ts";
 import { jsonNullsName } from "./json_nulls.ts";
 import { type Member, payloadOf, placeStrays } from "./members.ts";
+import { noteOldKey } from "./row_moves.ts";
 import {
   emptyRefusal,
   fieldRefusal,
+  getsColumn,
   keyRefusal,
   refuseReshaped,
   versionRefusal,
@@ -44,7 +48,7 @@ const layouts = new WeakMap<Table, JsonLayout | undefined>();
 export class Rows<C extends StoredColumn = StoredColumn> {
   readonly table: Table<C>;
   readonly cells: Cells;
-  /** The indexes of the records that are rows, and the reasons why the others are not. */
+  /** The indexes of the records that are rows, and the reasons why the others are not. A notice needs no reason. */
   accepted: number[] = [];
   readonly refusals: Map<number, Error> = new Map();
   /** The fields that need a new column, or that the table computes, each with the number of its records. */
@@ -71,7 +75,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   /** The strays of the current record are at the start. */
   readonly #strays: Member[] = [];
   /** The fields of the current record that have no column. */
-  readonly #unknown: string[] = [];
+  readonly #unknown: Member[] = [];
 
   constructor(batch: BatchView, table: Table<C>) {
     this.table = table;
@@ -86,7 +90,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         this.#read(i);
         this.accepted.push(i);
       } catch (error) {
-        this.refusals.set(i, encodingFault(error));
+        if (!isNotice(batch, i)) this.refusals.set(i, encodingFault(error));
       }
     }
     layouts.set(table, this.#parts.layout);
@@ -96,6 +100,20 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   refuse(indexes: readonly number[], refusal: Error): void {
     for (const i of indexes) this.refusals.set(i, refusal);
     this.accepted = this.accepted.filter((i) => !this.refusals.has(i));
+  }
+
+  /** The error to throw if later records must not pass this refused record. */
+  blockFor(i: number, refusal: Error): Error | undefined {
+    return this.table.onConflict === "update"
+      ? refusedUpdate(this.#batch, i, refusal)
+      : undefined;
+  }
+
+  /** Returns the server's refusal of a record, or throws `blockFor` it. */
+  passable(i: number, refusal: Error): Error {
+    const block = this.blockFor(i, refusal);
+    if (block) throw block;
+    return refusal;
   }
 
   #read(i: number): void {
@@ -130,9 +148,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       ? this.#fieldsRefusal(i)
       : undefined;
     refuseReshaped(batch, i, table);
-    if (table.onConflict === "update") {
-      refuseKeyUpdate(batch, i, table.name, this.#keyAt);
-    }
+    if (table.onConflict === "update") noteOldKey(cells, table, i);
     const refusal = ofFields ??
       (cells.count === count
         ? emptyRefusal(batch, i, table)
@@ -148,9 +164,6 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       if (reason) throw reason;
     }
   }
-
-  readonly #keyAt = (_: BatchView, i: number): readonly unknown[] =>
-    this.table.keyColumns.map((column) => this.cells.value(column, i));
 
   /** A delete has values only for the key. */
   #readKey(i: number): void {
@@ -255,22 +268,27 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     }
   }
 
-  readonly #onUnknown = (name: string): void => {
+  readonly #onUnknown = (stray: Member): void => {
     const { unknownFields, recomputed } = this.table;
-    if (unknownFields === "ignore" || recomputed.includes(name)) return;
-    this.#unknown.push(name);
+    if (unknownFields === "ignore" || recomputed.includes(stray.name)) return;
+    this.#unknown.push(stray);
   };
 
   /** Counts the fields without a column, unless one of them makes the record a dead letter. */
   #fieldsRefusal(i: number): Error | undefined {
     const { table, unknownFields } = this;
-    for (const name of this.#unknown) {
+    const names = this.#unknown
+      .filter((it) =>
+        !meansNull(this.#batch, i, it) || getsColumn(it.name, table)
+      )
+      .map(({ name }) => name);
+    for (const name of names) {
       if (unknownFields.has(name)) continue;
       const isOfFolder = () => folderFieldsOf(this.#batch, i).includes(name);
       const refusal = fieldRefusal(name, table, isOfFolder);
       if (refusal) return refusal;
     }
-    for (const name of this.#unknown) {
+    for (const name of names) {
       const count = unknownFields.get(name) ?? 0;
       if (count > 0 || unknownFields.size < warnedNamesMax) {
         unknownFields.set(name, count + 1);

@@ -39,6 +39,7 @@ import {
   type TableChange,
   type TableStore,
 } from "./table_change.ts";
+import { reasonToWait, restlessTable } from "./waits.ts";
 import {
   refuseMisfits,
   refuseRespelling,
@@ -130,7 +131,8 @@ export class TableKeeper<C extends StoredColumn> {
       return undefined;
     }
     await this.#convert(rows);
-    return rows;
+    const reason = await reasonToWait(rows, this.#options, this.#stage);
+    return reason ? undefined : rows;
   }
 
   /**
@@ -149,6 +151,8 @@ export class TableKeeper<C extends StoredColumn> {
         textBorder(new Rows(batch, table), from, this.#values);
       const rows = await this.#rows(stop ? batch.slice(0, stop) : batch);
       if (!rows) return void this.#refuseAll(batch, call);
+      const reason = await reasonToWait(rows, this.#options, this.#stage);
+      if (reason) throw reason;
       let end = stop || batch.count;
       try {
         await commit(rows, rows.accepted.filter((i) => i >= from));
@@ -163,7 +167,7 @@ export class TableKeeper<C extends StoredColumn> {
       if (end === batch.count) return rows;
       from = end;
     }
-    throw this.#restless();
+    throw restlessTable(this.#options);
   }
 
   async #rows(batch: BatchView): Promise<Rows<C> | undefined> {
@@ -210,7 +214,7 @@ export class TableKeeper<C extends StoredColumn> {
       if (names.size > 0) await this.#add(batch, catalog, names);
       else await this.#widen(this.#widening(rows!), rows!.table, fixed);
     }
-    throw this.#restless();
+    throw restlessTable(this.#options);
   }
 
   /** Only a snapshot gets all casts, because the tables of other pipelines have values that were stored without them. */
@@ -450,14 +454,5 @@ export class TableKeeper<C extends StoredColumn> {
       if (tombstones === "delete" && isTombstone(batch, i)) continue;
       call.refuse(i, noFieldRefusal(batch, i, this.#forNew));
     }
-  }
-
-  #restless(): ConveyorError {
-    return new ConveyorError(
-      Code.Unavailable,
-      `Table ${
-        quote(this.#options.table)
-      } changes while the sink adds its columns`,
-    );
   }
 }

@@ -26,10 +26,7 @@ import {
   advanceCursor,
   type CursorStore,
 } from "../../../sdk/cursors/cursor_store.ts";
-import type {
-  KeyOrigins,
-  SinksBehind,
-} from "../../../connectors/shared/contract/facts.ts";
+import type { Surroundings } from "./stage_surroundings.ts";
 import { Link } from "../worker/link.ts";
 import type {
   DriverCalls,
@@ -75,7 +72,8 @@ import { areSameSecrets } from "./secrets.ts";
 const connectorCloseMs = 2_000;
 
 /** The router, as far as its connectors need it. */
-export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
+export interface ConnectorHost
+  extends Pick<FunctionHost, "readSecrets">, Partial<Surroundings> {
   readonly nodeId: number;
   readonly dataDir?: string;
   readonly grants: Grants;
@@ -85,8 +83,6 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly gaps: ReplicatedGaps;
   readonly memoryOf: (stage: StageName) => Required<StageMemory>;
   readonly feedOf?: (stage: StageName) => Required<MirrorFeed>;
-  readonly sinksBehind?: (stage: StageName) => SinksBehind;
-  readonly keyOrigins?: (stage: StageName) => KeyOrigins | undefined;
   readonly written?: WrittenTargets;
   /** The routers that have the files of a stored stage. */
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
@@ -283,6 +279,7 @@ export class RemoteDriver implements Tenant {
       typeRules: () => host.feedOf!(stage).typeRules(),
       sinksBehind: () => host.sinksBehind!(stage),
       keyOrigins: () => host.keyOrigins!(stage),
+      feeders: () => host.feeders?.(stage) ?? "senders",
       newTableRefusal: () => host.written?.refusal(stage),
       admit: (batches) => {
         this.#acks.release();

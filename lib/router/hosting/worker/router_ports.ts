@@ -57,6 +57,7 @@ export function contextOf(router: Router, setup: DriverSetup): StageContext {
     types: new StageTypes(stageId, log, memory),
     sinksBehind: () => router.call("sinksBehind", undefined),
     keyOrigins: () => router.call("keyOrigins", undefined),
+    feeders: () => router.call("feeders", undefined),
     newTableRefusal: () => router.call("newTableRefusal", undefined),
   };
 }

@@ -36,6 +36,7 @@ import type {
   SourceInspector,
 } from "../../../connectors/shared/contract/inspection.ts";
 import type {
+  Feeders,
   KeyOrigins,
   SinksBehind,
 } from "../../../connectors/shared/contract/facts.ts";
@@ -283,6 +284,7 @@ export interface RouterCalls {
   typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;
   keyOrigins(): KeyOrigins | undefined;
+  feeders(): Feeders;
   newTableRefusal(): string | undefined;
 }
 

@@ -8,7 +8,7 @@ import {
   fieldNamed,
   type RecordField,
 } from "../../../../core/records/field.ts";
-import { changeEntry } from "../../../../core/records/table_change.ts";
+import { isNotice } from "../../sink/notices.ts";
 import { isTombstone } from "../../../../core/records/tombstone.ts";
 import { groupCharsMax, totalDigitsMax } from "../limits.ts";
 import { decimalOf, shortDecimal } from "./decimal.ts";
@@ -67,9 +67,7 @@ export class EventReader {
   /** Undefined for the notice of a table, which is no event. Throws InvalidArgument. */
   read(i: number): Event | undefined {
     const batch = this.#batch, type = batch.recordType(i);
-    if (type.endsWith(".notice") && changeEntry.notice in batch.metadata(i)) {
-      return undefined;
-    }
+    if (isNotice(batch, i)) return undefined;
     this.#texts.moveTo(i);
     this.#refuseChange(i, type);
     const place = this.#place(i), group = this.#group();

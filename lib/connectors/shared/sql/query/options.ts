@@ -216,6 +216,7 @@ export function queryFacts(
   if (snapshot) {
     return {
       gives: "data",
+      readsDatabase: true,
       describes: "tables",
       ...sendsBlocks && { sendsBlocks },
     };
@@ -224,6 +225,7 @@ export function queryFacts(
   const describes = cursor ? undefined : "result";
   return {
     gives: "data",
+    readsDatabase: true,
     sendsRowsAgain,
     ...cursor && !key?.includes(cursor) && { sendsUpdates: true },
     isScheduled: sendsRowsAgain,
