@@ -32,8 +32,8 @@ export const dedupeMutants: readonly Mutant[] = [
     job: "lib/core/dedupe/key_clock",
     edits: [{
       file: "lib/core/dedupe/key_clock.ts",
-      from: "steady.trustedMs()",
-      to: "latestMs",
+      from: "this.#steady.trustedMs()",
+      to: "wallMs",
     }],
   },
   {

@@ -1,19 +1,55 @@
-/** The clock of the keys of dedupe stages. A key would expire from a wrong time in the future, and in the past too. */
+/**
+ * The clock of the keys of dedupe stages. A key would expire from a wrong time in the future, and in the past too.
+ *
+ *   12:00   The wall clock jumps to 15:00. This clock goes on, so no key expires.
+ *   12:05   A record arrives, and its key gets this time.
+ *   12:10   The jump has lasted, so this clock follows to 15:10. `onMoved` lets that key follow to 15:05.
+ */
 import type { Clock } from "../../base/clock.ts";
 import { SteadyClock } from "../../base/steady_clock.ts";
 
-/** Each record asks for the time, so the result is kept while the wall clock shows the same millisecond. */
-export function keyClock(clock: Clock): Clock {
-  const steady = new SteadyClock(clock);
-  let wallMs = NaN;
-  let trustedMs = NaN;
-  return {
-    monotonicMs: steady.monotonicMs,
-    nowMs() {
-      const latestMs = clock.nowMs();
-      if (latestMs !== wallMs) trustedMs = steady.trustedMs();
-      wallMs = latestMs;
-      return trustedMs;
-    },
+/** Two times that differ by less are the same. */
+const sameTimeMs = 5_000;
+
+export class KeyClock implements Clock {
+  /** Called when the clock follows a jump. Its times after `sinceMs` were wrong by `byMs`. */
+  onMoved: (sinceMs: number, byMs: number) => void = () => {};
+  readonly #wall: Clock;
+  readonly #steady: SteadyClock;
+  /** The latest reading of the wall clock, and the result for it. */
+  #wallMs = NaN;
+  #nowMs = NaN;
+  /** The latest time on which both clocks agreed. */
+  #agreedMs: number;
+  /** This clock minus the monotonic one. */
+  #offsetMs: number;
+
+  constructor(wall: Clock) {
+    this.#wall = wall;
+    this.#steady = new SteadyClock(wall);
+    this.#agreedMs = wall.nowMs();
+    this.#offsetMs = this.#agreedMs - wall.monotonicMs();
+  }
+
+  readonly monotonicMs = (): number => this.#wall.monotonicMs();
+
+  /** Each record asks for the time, so the result is kept while the wall clock shows the same millisecond. */
+  readonly nowMs = (): number => {
+    const wallMs = this.#wall.nowMs();
+    if (wallMs !== this.#wallMs) this.#advance(wallMs);
+    return this.#nowMs;
   };
+
+  #advance(wallMs: number): void {
+    const sinceMs = this.#agreedMs;
+    const hasDiffered = Math.abs(this.#nowMs - this.#wallMs) > sameTimeMs;
+    this.#wallMs = wallMs;
+    this.#nowMs = this.#steady.trustedMs();
+    const byMs = this.#nowMs - this.monotonicMs() - this.#offsetMs;
+    this.#offsetMs += byMs;
+    if (Math.abs(this.#nowMs - wallMs) <= sameTimeMs) {
+      this.#agreedMs = this.#nowMs;
+    }
+    if (hasDiffered && Math.abs(byMs) > sameTimeMs) this.onMoved(sinceMs, byMs);
+  }
 }

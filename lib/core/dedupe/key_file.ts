@@ -78,12 +78,14 @@ export class KeyFile implements KeyMemory {
       }
     } finally {
       if (others.length > 0) await this.#add(others);
-      if (others.length > 0 || isChanged) {
-        this.save();
-        this.#closeFile();
-        this.#store();
-      }
+      if (others.length > 0 || isChanged) this.#storeAll();
     }
+  }
+
+  /** Lets the keys after `sinceMs` follow a jump of the clock. */
+  shift(sinceMs: number, byMs: number): void {
+    this.table.shift(sinceMs, byMs);
+    this.#storeAll();
   }
 
   /** Later keys are kept in memory only. Idempotent. */
@@ -105,6 +107,12 @@ export class KeyFile implements KeyMemory {
       "Dedupe stage has no room for the keys of all routers, and forgets the oldest early: raise max_keys",
       { path: this.#path, room: limits.keysMax },
     );
+  }
+
+  #storeAll(): void {
+    this.save();
+    this.#closeFile();
+    this.#store();
   }
 
   #store(): void {

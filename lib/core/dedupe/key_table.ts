@@ -32,11 +32,16 @@ function digestOfEntry(entries: DataView, at: number): Digest {
   };
 }
 
-/** Moves the times of the entries to another clock. */
-export function shiftTimes(entries: Uint8Array, byMs: number): void {
+/** Moves the times after `sinceMs` to another clock. */
+export function shiftTimes(
+  entries: Uint8Array,
+  byMs: number,
+  sinceMs = -Infinity,
+): void {
   const view = viewOf(entries);
   for (let at = 0; at + entryBytes <= entries.length; at += entryBytes) {
-    view.setFloat64(at + timeAt, timeOfEntry(view, at) + byMs, true);
+    const atMs = timeOfEntry(view, at);
+    if (atMs > sinceMs) view.setFloat64(at + timeAt, atMs + byMs, true);
   }
 }
 
@@ -124,6 +129,11 @@ export class KeyTable {
       isChanged = true;
     }
     return { unknown: unknown.slice(0, length), isChanged };
+  }
+
+  /** As `shiftTimes`. */
+  shift(sinceMs: number, byMs: number): void {
+    for (const part of this.latest(this.count)) shiftTimes(part, byMs, sinceMs);
   }
 
   /** Makes room for this many keys, so that the table need not grow while it is filled. */

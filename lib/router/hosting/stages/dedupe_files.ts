@@ -5,12 +5,12 @@
 import { hash } from "node:crypto";
 import type { GetKeysRequest } from "../../../../proto/messages/placement.ts";
 import type { Pipeline } from "../../../../proto/messages/state.ts";
-import { type Clock, systemClock } from "../../../base/clock.ts";
+import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
 import { dedupeStagesIn } from "../../../core/cluster/state/pipeline_outline.ts";
 import type { State } from "../../../core/cluster/state/state.ts";
-import { keyClock } from "../../../core/dedupe/key_clock.ts";
+import { KeyClock } from "../../../core/dedupe/key_clock.ts";
 import { KeyFile } from "../../../core/dedupe/key_file.ts";
 import type { KeyLimits, KeyTable } from "../../../core/dedupe/key_table.ts";
 import { progressName } from "../../../core/flow/admission/progress_name.ts";
@@ -22,7 +22,7 @@ const namePattern = /^[\da-f]{32}\.keys(\.new)?$/;
 type KeyState = Pick<State, "pipelines" | "partitionHolds">;
 
 export class DedupeFiles implements KeyPort {
-  readonly clock: Clock = keyClock(systemClock);
+  readonly clock: KeyClock = new KeyClock(systemClock);
   /** Called when records have arrived. Their keys are the newest `added` ones of the table. */
   onArrived:
     | ((stage: GetKeysRequest, table: KeyTable, added: number) => void)
@@ -42,6 +42,9 @@ export class DedupeFiles implements KeyPort {
     this.#routers = routers;
     this.#folder = `${dataDir}/dedupe`;
     this.#state = state;
+    this.clock.onMoved = (...jump) => {
+      for (const file of this.#files.values()) file?.shift(...jump);
+    };
     unlessMissing(this.#folder, () => {
       for (const { name } of Deno.readDirSync(this.#folder)) {
         if (namePattern.test(name)) this.#files.set(name, undefined);

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { clockTrustMs } from "../../../../lib/base/steady_clock.ts";
-import { keyClock } from "../../../../lib/core/dedupe/key_clock.ts";
+import { KeyClock } from "../../../../lib/core/dedupe/key_clock.ts";
 import { KeyTable } from "../../../../lib/core/dedupe/key_table.ts";
 
 const dayMs = 86_400_000;
@@ -12,11 +12,12 @@ for (
   Deno.test(`no key expires while the clock is ${side} for a short time`, () => {
     let elapsedMs = 0;
     let offsetMs = 0;
-    const clock = keyClock({
+    const clock = new KeyClock({
       nowMs: () => 100 * dayMs + elapsedMs + offsetMs,
       monotonicMs: () => elapsedMs,
     });
     const table = new KeyTable({ withinMs: dayMs, keysMax: 10 });
+    clock.onMoved = (...jump) => table.shift(...jump);
     const owners = () =>
       [1, 2].map((key) => table.ownerOf(digest(key), clock.nowMs()));
     table.add(digest(1), 1, clock.nowMs());
@@ -30,7 +31,10 @@ for (
     // A time that stays is the right one.
     offsetMs = errorMs;
     assertEquals(owners(), [1, 2]);
+    elapsedMs += 1;
+    table.add(digest(3), 3, clock.nowMs());
     elapsedMs += clockTrustMs;
     assertEquals(owners(), [undefined, undefined]);
+    assertEquals(table.entryOf(digest(3), clock.nowMs())?.ageMs, clockTrustMs);
   });
 }
