@@ -36,10 +36,11 @@ export class FreshEvents {
     records: readonly MessageInit<Record>[],
   ): Promise<readonly RecordOutcome[]> {
     const partition = this.#partition;
-    const outcomes = await this.#connection.push(records.map((record) => ({
+    const numbered = records.map((record) => ({
       ...record,
       id: { ...record.id, partition, sequenceNumber: this.#next++ },
-    })));
+    }));
+    const outcomes = await this.#connection.push(numbered, true);
     const rejected = outcomes.filter(isRejected);
     if (rejected.length > 0) {
       await this.#connection.giveUp(rejected.map(({ id }) => id));

@@ -60,9 +60,10 @@ export class PushConnection {
 
   push(
     records: readonly MessageInit<Record>[],
+    areFresh = false,
   ): Promise<readonly RecordOutcome[]> {
     this.#parts.signal.throwIfAborted();
-    return this.#sent(this.#parts.ledger.add(records));
+    return this.#sent(this.#parts.ledger.add(records, areFresh));
   }
 
   giveUp(ids: readonly MessageInit<RecordId>[]): Promise<void> {

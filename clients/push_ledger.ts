@@ -67,6 +67,7 @@ enum State {
 interface Push {
   readonly number: number;
   readonly records: readonly MessageInit<Record>[];
+  readonly areFresh: boolean;
   readonly outcomes: RecordOutcome[];
   readonly states: State[];
   /** All records before this index are sent. */
@@ -139,6 +140,7 @@ export class PushLedger {
   /** Adds records. Resolves with their results, in order. */
   add(
     records: readonly MessageInit<Record>[],
+    areFresh = false,
   ): Promise<readonly RecordOutcome[]> {
     if (records.length === 0) return Promise.resolve([]);
     const { promise, resolve, reject } = Promise.withResolvers<
@@ -148,6 +150,7 @@ export class PushLedger {
     const push: Push = {
       number: this.#pushCount++,
       records,
+      areFresh,
       outcomes: new Array<RecordOutcome>(records.length),
       states: records.map(() => State.Unsent),
       from: 0,
@@ -406,9 +409,26 @@ export class PushLedger {
       return true;
     }
     if (status !== AckStatus.Rejected) this.#sent?.noteSettled(record);
-    else if (mayPassLater(errorMessage)) this.#sent?.noteRefused(record);
+    else if (mayPassLater(errorMessage)) {
+      this.#sent?.noteRefused(record);
+      if (push.areFresh) this.#rejectUnsent(push, errorMessage);
+    }
     this.#end(push, place, status, errorMessage);
     return true;
+  }
+
+  /**
+   * After a resume, the rest of a push would pass its rejected events. Records with their own numbers must still be
+   * sent, because the router holds the offset back only for the numbers that it has seen.
+   */
+  #rejectUnsent(push: Push, error: string): void {
+    if (push.from === push.records.length) return;
+    for (; push.from < push.records.length; push.from++) {
+      if (push.states[push.from] !== State.Unsent) continue;
+      this.#end(push, push.from, AckStatus.Rejected, error);
+    }
+    this.#unsent = this.#unsent.filter((each) => each !== push);
+    if (!this.hasUnsent) this.#onAllSent();
   }
 
   #end(push: Push, place: number, status: AckStatus, error: string): void {

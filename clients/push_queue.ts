@@ -28,6 +28,8 @@ type Outcomes = readonly RecordOutcome[];
 export interface PushedRecords {
   readonly records: readonly MessageInit<Record>[];
   readonly areFresh: boolean;
+  /** Called if the caller leaves after the stream has got the records. */
+  readonly onLeft?: (sent: Promise<Outcomes>) => void;
 }
 
 interface Caller {
@@ -42,6 +44,8 @@ interface Call {
   readonly bytes: number;
   /** Undefined once the call is answered or abandoned. */
   caller: Caller | undefined;
+  /** Defined once the call is released. */
+  sent?: Promise<Outcomes>;
 }
 
 export class PushQueue {
@@ -127,7 +131,8 @@ export class PushQueue {
 
   async #settle(call: Call): Promise<void> {
     try {
-      const outcomes = await this.#send(call.pushed);
+      call.sent = this.#send(call.pushed);
+      const outcomes = await call.sent;
       if (this.#isReleased(call)) this.#end(call)?.resolve(outcomes);
     } catch (error) {
       if (!this.#isReleased(call)) return;
@@ -149,6 +154,7 @@ export class PushQueue {
   }
 
   #abandon(call: Call, reason: ConveyorError): void {
+    if (call.caller && call.sent) call.pushed.onLeft?.(call.sent);
     if (call.pushed.areFresh) this.#waiting.delete(call.number);
     else if (call.caller) this.#countAbandoned(call, 1);
     takeCaller(call)?.reject(reason);

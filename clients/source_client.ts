@@ -23,6 +23,7 @@ import { PushConnection } from "./push_connection.ts";
 import { type PushSummary, requireSettled } from "./push_error.ts";
 import { PushLedger, type RecordOutcome } from "./push_ledger.ts";
 import { type PushedRecords, PushQueue } from "./push_queue.ts";
+import { PushRetries } from "./push_retries.ts";
 import {
   limitWait,
   mayArrive,
@@ -113,6 +114,7 @@ export class SourceClient implements AsyncDisposable {
   readonly #ledger: PushLedger;
   readonly #connection: PushConnection;
   readonly #queue = new PushQueue((pushed) => this.#send(pushed));
+  readonly #retries = new PushRetries(this.#queue);
   readonly #fresh: FreshEvents;
   readonly #closing = new AbortController();
   /** The calls whose callers wait. */
@@ -241,8 +243,12 @@ export class SourceClient implements AsyncDisposable {
     if (this.#closed) throw closed();
     if (records.length === 0) return Promise.resolve([]);
     const pushed = checkedRecords(withPayloads(records), this.sourceId);
-    return this.#queue.add(pushed, options)
-      .then((outcomes) => requireSettled(pushed.records, outcomes));
+    const mayBeRetried = pushed.areFresh &&
+      records.some(({ id }) => id?.idempotencyKey);
+    const settled = mayBeRetried
+      ? this.#retries.push(pushed.records, options)
+      : this.#queue.add(pushed, options);
+    return settled.then((outcomes) => requireSettled(pushed.records, outcomes));
   }
 
   #send(

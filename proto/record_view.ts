@@ -6,6 +6,7 @@
  * never throw one. A view does not copy: its buffer must not change while the view, or anything
  * that it returned, is in use.
  */
+import { crc32cIn } from "../lib/base/crc32c.ts";
 import { invariant } from "../lib/base/invariant.ts";
 import { badTextField, type BadTexts } from "./bad_texts.ts";
 import { FieldReader, varintSize } from "./field_reader.ts";
@@ -200,6 +201,15 @@ export class RecordView {
       record.end = recordEnd;
     }
     return found;
+  }
+
+  /** A hash of the idempotency key of record `i`, from 1 to 2^30. It is 0 if there is no key. It creates no object. */
+  idempotencyHash(i: number): number {
+    const record = this.#open(i);
+    if (!record.next(0x0a)) return 0;
+    record.end = record.valueEnd;
+    if (!record.next(0x22) || record.pos === record.valueEnd) return 0;
+    return crc32cIn(record.view, record.pos, record.valueEnd) >>> 2 || 1;
   }
 
   /** The event time as a serialized google.protobuf.Timestamp, if there is one. */

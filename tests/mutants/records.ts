@@ -309,8 +309,71 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "out of order",
   edits: [{
     file: "lib/core/flow/admission/admission.ts",
-    from: "return !areFreshInOrder;",
-    to: "return false;",
+    from: "if (window.isFresh) return !findsNumbers;",
+    to: "if (window.isFresh) return false;",
+  }],
+}, {
+  name: "retries: flow drops a plain producer's new record with a used number",
+  job: "lib/core/flow/caller_retries",
+  filter: "counts from 1",
+  edits: [{
+    file: "lib/core/flow/admission/admission.ts",
+    from: "pulledFrom !== undefined || replays",
+    to: "true",
+  }],
+}, {
+  name: "retries: flow delivers each attempt",
+  job: "lib/core/flow/caller_retries",
+  filter: "joins a retry",
+  edits: [{
+    file: "lib/core/flow/admission/admission.ts",
+    from: "earlier !== newRecord",
+    to: "false",
+  }],
+}, {
+  name: "retries: flow takes other content for a retry",
+  job: "lib/core/flow/caller_retries",
+  filter: "other content",
+  edits: [{
+    file: "lib/core/flow/admission/retries.ts",
+    from: "this.#digestOf(batch, at) === this.#digestOf(own, place)",
+    to: "true",
+  }],
+}, {
+  name: "retries: flow forgets a record whose caller has left",
+  job: "lib/core/flow/caller_retries",
+  filter: "has left",
+  edits: [{
+    file: "lib/core/flow/acks/ack_tracker.ts",
+    from: "mayComeAgain && !removed",
+    to: "false",
+  }],
+}, {
+  name: "retries: client takes a rejected event for settled",
+  job: "clients/push_retries",
+  filter: "Rejected",
+  edits: [{
+    file: "clients/push_retries.ts",
+    from: "outcome && !isRejected(outcome)",
+    to: "outcome",
+  }],
+}, {
+  name: "retries: client sends the rest of a rejected push",
+  job: "clients/push_retries",
+  filter: "no further",
+  edits: [{
+    file: "clients/push_ledger.ts",
+    from: "if (push.areFresh)",
+    to: "if (false)",
+  }],
+}, {
+  name: "retries: a port delivers each attempt",
+  job: "lib/router/hosting/worker/request_retries",
+  filter: "once",
+  edits: [{
+    file: "lib/router/hosting/worker/request_retries.ts",
+    from: "open.mayComeAgain && reasons.length === 0",
+    to: "false",
   }],
 }, {
   name: "producers: client closes before its offset is stored",

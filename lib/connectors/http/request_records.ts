@@ -3,6 +3,7 @@ import { Buffer, isUtf8 } from "node:buffer";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { messageOf } from "../../base/errors.ts";
+import { retryDigest } from "../../base/retry_digest.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { viewOf } from "../../core/records/byte_writer.ts";
 import { fieldJson } from "../../core/records/field.ts";
@@ -57,6 +58,20 @@ export function recordsOfRequest(
     ...cells && { cells },
     metadata: error ? { ...metadata, error } : metadata,
   }));
+}
+
+/** As in `KeyedRequest`. Undefined if the request has no id. All its records share their key's start and their metadata. */
+export function identityOf(
+  [first]: readonly MessageInit<Record>[],
+  headers: Headers,
+  body: Uint8Array,
+): string | undefined {
+  const key = first?.id?.idempotencyKey;
+  return key && retryDigest(
+    [headers.get("content-type") ?? ""],
+    [key, body],
+    Object.entries(first.metadata ?? {}),
+  );
 }
 
 /**

@@ -12,9 +12,10 @@ import type {
 import { PortCredentials } from "../shared/http/http_credentials.ts";
 import { HttpPort } from "../shared/http/http_port.ts";
 import { RefusedRequest } from "../shared/http/refused_request.ts";
+import { onSenderLeft } from "../shared/http/request_signal.ts";
 import { RequestTally, type Sender } from "../shared/http/request_tally.ts";
 import type { HttpSourceOptions } from "./definition.ts";
-import { recordsOfRequest } from "./request_records.ts";
+import { identityOf, recordsOfRequest } from "./request_records.ts";
 import { RequestTyping } from "./request_typing.ts";
 import { Signatures } from "./signatures.ts";
 
@@ -87,7 +88,11 @@ function webhook(
       const records = typing ? await typing.typed(read, path) : read;
       tally.accepted(headers);
       const count = records.length;
-      return { count, settled: count > 0 ? deliver(records) : [] };
+      const identity = identityOf(read, headers, plain);
+      const keyed = identity === undefined
+        ? undefined
+        : { identity, onLeft: onSenderLeft(request) };
+      return { count, settled: count > 0 ? deliver(records, keyed) : [] };
     } finally {
       if (body) port.bodies.release(body);
     }

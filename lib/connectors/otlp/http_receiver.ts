@@ -4,7 +4,7 @@ import { PortCredentials } from "../shared/http/http_credentials.ts";
 import type { Log } from "../../base/log.ts";
 import { HttpPort } from "../shared/http/http_port.ts";
 import { reasonOf, RefusedRequest } from "../shared/http/refused_request.ts";
-import { abortSignalOf } from "../shared/http/request_signal.ts";
+import { onSenderLeft } from "../shared/http/request_signal.ts";
 import type { RequestTally } from "../shared/http/request_tally.ts";
 import type { RefusalReason } from "../shared/contract/listener_contract.ts";
 import type { NoteBroken } from "./broken_text.ts";
@@ -28,8 +28,6 @@ export function httpReceiver(
     const encoding = encodingOf(headers);
     let body: Uint8Array | undefined;
     const release = (): void => body &&= void port.bodies.release(body);
-    const onLeft = (left: () => void): void =>
-      abortSignalOf(request).addEventListener("abort", left);
     try {
       const signal = signalOf(request, credentials);
       if (encoding === undefined) throw unknownType(headers);
@@ -42,7 +40,7 @@ export function httpReceiver(
         signal,
         () => encoding.read(requests[signal], plain, note),
       );
-      const accepted = accept(signal, read, onLeft);
+      const accepted = accept(signal, read, onSenderLeft(request));
       release();
       return response(encoding, answers[signal], await accepted);
     } catch (error) {

@@ -15,6 +15,7 @@ import type {
 } from "../shared/contract/contract.ts";
 import type {
   Deliver,
+  KeyedRequest,
   Listener,
 } from "../shared/contract/listener_contract.ts";
 import { digest } from "../shared/contract/digest.ts";
@@ -98,17 +99,22 @@ function acceptor(
 ): Accept {
   const openKeys = new OpenKeys();
   // The records end with this function, because the answer can take long.
-  const take = (signal: Signal, payload: Uint8Array) => {
+  const take = (
+    signal: Signal,
+    payload: Uint8Array,
+    onLeft: KeyedRequest["onLeft"],
+  ) => {
     const itemsEach = split ? 1 : countItems(signal, payload);
-    const { records, release } = split
+    const { records, key, release } = split
       ? keyedItems(signal, payload, openKeys)
       : { records: [requestRecord(signal, payload, itemsEach)] };
-    return { itemsEach, release, settled: deliver(records) };
+    const request = key === undefined ? undefined : { identity: key, onLeft };
+    return { itemsEach, release, settled: deliver(records, request) };
   };
   return async (signal, payload, onLeft) => {
     const success = new Uint8Array(0);
     if (payload.length === 0) return success;
-    const { itemsEach, release, settled } = take(signal, payload);
+    const { itemsEach, release, settled } = take(signal, payload, onLeft);
     tally.accepted();
     let isAnswered = false;
     if (release) onLeft(() => isAnswered || release());
@@ -139,7 +145,11 @@ function keyedItems(
   signal: Signal,
   request: Uint8Array,
   openKeys: OpenKeys,
-): { records: MessageInit<Record>[]; release?: (() => void) | undefined } {
+): {
+  records: MessageInit<Record>[];
+  key?: string;
+  release?: (() => void) | undefined;
+} {
   const { records, isUnique } = itemRecords(signal, request);
   const content = digest([signal, request]);
   const taken = isUnique ? undefined : openKeys.take(content);
@@ -149,6 +159,7 @@ function keyedItems(
       ...record,
       id: { idempotencyKey: Buffer.from(`${key}:${at}`) },
     })),
+    key,
     release: taken?.release,
   };
 }

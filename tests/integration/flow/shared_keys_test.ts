@@ -119,7 +119,8 @@ for (const ways of [[sides], sides.map((side) => [side])]) {
     const all = pipelinesOf(ways, { sink: "book" });
     assertEquals(await apply(...all, ...all), "");
     const source = await setup.source();
-    await source.push([...ordersFrom(1), ...ordersFrom(3)]);
+    await source.push(ordersFrom(1));
+    await source.push(ordersFrom(3));
     assertEquals([ledger.entries, ledger.writes], [bothSides, 8]);
   });
 

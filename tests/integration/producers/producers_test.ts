@@ -270,7 +270,7 @@ Deno.test("records that a pause has rejected pass later, although their answer i
   assertEquals(shop.stored, [10, 11]);
 });
 
-Deno.test("a plain producer's settled number is not delivered again", async () => {
+Deno.test("a plain producer's settled number is delivered again, under the same key", async () => {
   await using shop = await startShop();
   const channel = await shop.connect(), sourceId = "numbers";
   const [{ id, payload }] = numbers(1);
@@ -278,7 +278,7 @@ Deno.test("a plain producer's settled number is not delivered again", async () =
   await channel.unary(checkpointService.methods.getSourceOffset, { sourceId });
   await (await shop.source()).push(numbers(1));
   await pushRaw(channel, { batch });
-  assertEquals(shop.stored, [1]);
+  assertEquals([shop.stored, shop.keys.size], [[1, 1], 1]);
 });
 
 Deno.test("a reset of a source with only fresh events says that they have no offset", async () => {

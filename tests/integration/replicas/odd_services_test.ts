@@ -184,7 +184,8 @@ Deno.test("records that are sent again while in flight are written once, and eve
     assertEquals(statuses(acks), { Accepted: 300 });
   }
   assertEquals(seen.length, 300);
-  const late = await pushRaw(setup.url, [{ batch: { records } }]);
+  const again = { batch: { records }, traits: { replays: true } };
+  const late = await pushRaw(setup.url, [again]);
   assertEquals(statuses(late), { Duplicate: 300 });
   assertEquals(seen.length, 300);
 });

@@ -27,7 +27,16 @@ export interface Listener<Port = unknown> {
  */
 export type Deliver = (
   records: readonly MessageInit<Record>[],
+  request?: KeyedRequest,
 ) => Promise<readonly string[]>;
+
+/** A request whose retry the source can recognise. The records of a retry are not delivered again. */
+export interface KeyedRequest {
+  /** Equal only for requests with the same idempotency keys and the same content. */
+  readonly identity: string;
+  /** Calls `listener` when the sender leaves. It may also be called after the answer. */
+  readonly onLeft: (listener: () => void) => void;
+}
 
 /** Why a source refuses a request. These words are labels of a metric. */
 export const refusalReasons = [

@@ -5,8 +5,17 @@
 const noticeStart = "Deno.serve: request.signal aborts on successful responses";
 let isFiltering = false;
 
+/** As `KeyedRequest.onLeft`. */
+export function onSenderLeft(request: Request): (left: () => void) => void {
+  return (left) => {
+    const signal = abortSignalOf(request);
+    if (signal.aborted) left();
+    else signal.addEventListener("abort", left);
+  };
+}
+
 /** Aborts when the sender leaves, and also after the answer. */
-export function abortSignalOf(request: Request): AbortSignal {
+function abortSignalOf(request: Request): AbortSignal {
   if (!isFiltering) {
     isFiltering = true;
     const { warn } = console;

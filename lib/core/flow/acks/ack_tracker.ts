@@ -39,6 +39,8 @@ interface WrittenBatch {
 /** The marks of a record. A marked record takes the slow path when it ends. */
 const removedMark = 1;
 const watchedMark = 2;
+/** A copy with a number of its own, and so with an entry in a window. */
+const retryMark = 4;
 
 const noFences: readonly Fence[] = [];
 
@@ -178,6 +180,20 @@ export class AckTracker implements EntryOwner {
     const slot = this.#allocate(batch, place, this.#windowOf[first]);
     this.#copyOf[slot] = this.#copyOf[first]!;
     this.#copyOf[first] = slot;
+  }
+
+  /** As `join`, for a retry under another number. `window` has just admitted it. */
+  joinRetry(
+    first: number,
+    batch: InboundBatch,
+    place: number,
+    window: PartitionWindow,
+  ): void {
+    const slot = this.nextSlot;
+    this.join(first, batch, place);
+    this.#windowOf[slot] = window;
+    this.#entryOf[slot] = window.entry;
+    this.#marks[slot] = retryMark;
   }
 
   /** Sets the outcome of a record that has no slot. */
@@ -381,6 +397,8 @@ export class AckTracker implements EntryOwner {
     if (account === undefined) return from;
     const number = this.#batchOf[first]!;
     const batch = this.#batches[number]!;
+    const { retries } = batch;
+    if (retries && batch.isLeft) return from;
     let n = from;
     for (; n < slots.length; n++) {
       const slot = slots[n]!;
@@ -391,6 +409,7 @@ export class AckTracker implements EntryOwner {
         this.#marks[slot] !== 0
       ) break;
       this.#branches[slot] = 0;
+      retries?.ended(slot);
       if (window.markSettled(this.#entryOf[slot]!)) due.push(window);
       batch.answer(this.#placeOf[slot]!, Outcome.Accepted, Rejection.None);
       this.#release(slot);
@@ -411,16 +430,13 @@ export class AckTracker implements EntryOwner {
     const removed = (marks & removedMark) !== 0;
     if (marks & watchedMark) this.watched.ended(slot, !removed);
     const window = this.#windowOf[slot];
-    if (window !== undefined) {
-      const entry = this.#entryOf[slot]!;
-      const raised = removed ? window.reject(entry) : window.settle(entry);
-      if (raised) this.raised.push(window);
-    }
-    this.#marks[slot] = 0;
+    this.#endEntry(slot, removed);
+    this.#endRetries(slot, removed);
     const outcome = removed ? Outcome.Rejected : Outcome.Accepted;
     const reason = removed ? Rejection.PipelineRemoved : Rejection.None;
     if (!removed) this.settled++;
     for (let next = slot; next !== 0;) {
+      if (this.#marks[next] === retryMark) this.#endEntry(next, removed);
       const batch = this.#batches[this.#batchOf[next]!]!;
       batch.answer(this.#placeOf[next]!, outcome, reason);
       this.queueAcks(batch);
@@ -430,6 +446,24 @@ export class AckTracker implements EntryOwner {
       this.#release(next);
       next = copy;
     }
+  }
+
+  #endEntry(slot: number, removed: boolean): void {
+    this.#marks[slot] = 0;
+    const window = this.#windowOf[slot];
+    if (window === undefined) return;
+    const entry = this.#entryOf[slot]!;
+    const raised = removed ? window.reject(entry) : window.settle(entry);
+    if (raised) this.raised.push(window);
+  }
+
+  /** A copy shows that a caller has given up, even if its connection is open. */
+  #endRetries(slot: number, removed: boolean): void {
+    const batch = this.#batches[this.#batchOf[slot]!]!;
+    if (batch.retries === undefined) return;
+    batch.retries.ended(slot);
+    const mayComeAgain = batch.isLeft || this.#copyOf[slot] !== 0;
+    if (mayComeAgain && !removed) batch.retries.remember(this.#placeOf[slot]!);
   }
 
   /** Frees all slots from `first` on. Lower slots are used first. */

@@ -44,8 +44,20 @@ export interface BatchSender {
   /** Defined if another router can take the records over. */
   readonly fence?: Fence | undefined;
   readonly repair?: Repair | undefined;
+  /** True if the caller of this one batch has left, although the sender is open. */
+  hasLeft?(batch: InboundBatch): boolean;
   /** Reports the outcome of the records in `batch.fresh`, up to `freshCount`. */
   onAcked(batch: InboundBatch): void;
+}
+
+/** Notes what a retry of the records of one batch must find. Only valid while the batch is open. */
+export interface RetriedRecords {
+  /** The record in this slot is settled or rejected. */
+  ended(slot: number): void;
+  /** The record is settled, and its caller may not learn that. */
+  remember(place: number): void;
+  /** The same for all records of the batch that are settled so far. */
+  rememberSettled(): void;
 }
 
 /** Counts and frees the bytes of batches. */
@@ -76,7 +88,7 @@ export interface FreshRanges {
 
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums` and `rewound`. */
+/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries` and `rewound`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -102,6 +114,8 @@ export class InboundBatch {
   arrival: Arrival | undefined;
   /** "computed" for a producer without `replays`. Records that enter at a stage bring the checksums of their source records. */
   checksums: "computed" | Uint32Array | undefined;
+  /** Defined if a caller can send the records again under other numbers. */
+  retries: RetriedRecords | undefined;
   rewound: Rewound | undefined;
   readonly #memory: BatchMemory;
   readonly #lineage: number | Float64Array;
@@ -131,6 +145,11 @@ export class InboundBatch {
     this.fresh = new Uint32Array(this.count);
     this.#memory = memory;
     this.#lineage = lineage;
+  }
+
+  /** True if no caller gets the acks. */
+  get isLeft(): boolean {
+    return this.sender.closed || this.sender.hasLeft?.(this) === true;
   }
 
   /** Sets the outcome of a record. */

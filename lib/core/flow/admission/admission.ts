@@ -1,10 +1,11 @@
 /**
  * Decides for each record of a batch whether it is accepted. A new record is accepted if its source has credit and
- * there is room. A copy of a record in flight shares its ack. A settled record is a duplicate. All other records are
- * rejected with a reason.
+ * there is room. A copy or a retry of a record in flight shares its ack. A settled record is a duplicate. All other
+ * records are rejected with a reason.
  *
- * A producer without `replays` can tell a duplicate from a used number only by the answer to its first attempt. If it
- * has lost that answer, a record is a duplicate only if no other producer can have settled its number.
+ * A producer without `replays` may use a settled number for a new record, so that record is delivered. A client with
+ * `findsNumbers` knows what it has sent, so it gets "duplicate", and checks that. If a producer has lost the answer
+ * to its first attempt, a record is a duplicate only if no other producer can have settled its number.
  */
 import type { AckTracker } from "../acks/ack_tracker.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
@@ -17,11 +18,12 @@ import type { SequenceRange } from "../acks/refused_records.ts";
 import { isLasting, notText, Rejection } from "../acks/rejection.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
 import type { BadTexts } from "../../../../proto/bad_texts.ts";
-import type { RecordRange } from "../../../../proto/messages/common.ts";
+import type { ProducerTraits } from "../../../../proto/messages/common.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import type { Records } from "../record_buffer.ts";
 import type { Pipelines, SourceEntry } from "../pipelines/pipelines.ts";
 import { isOversized } from "./large_batches.ts";
+import { Retries } from "./retries.ts";
 import type { Source, Sources } from "./sources.ts";
 
 /** The accepted records of one source in a batch. */
@@ -49,10 +51,11 @@ export interface AdmissionInputs {
   readonly badTexts: BadTexts;
   /** Other connected producers of the batch's partitions. Undefined if there are none. */
   readonly rivals: ReadonlySet<Producer> | undefined;
-  /** False if threads may push fresh events in any order, so that a low number proves no repeat. */
-  readonly areFreshInOrder: boolean;
-  /** As in ProducerTraits. */
-  readonly unanswered: readonly RecordRange[];
+  readonly traits: Partial<ProducerTraits>;
+  /** Empty if the producer has no name. */
+  readonly producerId: string;
+  /** True if this process has drawn the idempotency keys, so that no retry has them. */
+  readonly hasDrawnKeys: boolean;
 }
 
 /** What the router can accept from one source of the batch. */
@@ -80,6 +83,9 @@ export function admit(
   const { sourceIds, partitions, sequenceLows, sequenceHighs } = ids;
   const { context: { tracker }, sources, credit, pulledFrom, rivals } = inputs;
   const { badTexts } = inputs;
+  const retries = retriesOf(inputs, batch);
+  batch.retries = retries;
+  const hasKeys = retries?.hasKeys === true;
   const allowances = new Map<string, Allowance>();
   let sourceId: string | undefined;
   let allowance: Allowance | undefined;
@@ -112,8 +118,16 @@ export function admit(
     }
     const low = sequenceLows[place]!, high = sequenceHighs[place]!;
     let found = window.admit(low, high, tracker.nextSlot);
-    if (found === settledRecord && mayBeNew(inputs, window, batch, place)) {
+    const isUsed = found === settledRecord;
+    if (isUsed && mayBeNew(inputs, window, batch, place)) {
       found = window.admitAgain(low, high, tracker.nextSlot);
+    }
+    if (found === newRecord && (hasKeys || isUsed) && retries) {
+      const earlier = retries.admit(tracker, place);
+      if (earlier !== newRecord) {
+        retried(inputs, allowance!, window, earlier, batch, place);
+        continue;
+      }
     }
     if (found === newRecord) {
       slots[place] = tracker.take(
@@ -129,19 +143,51 @@ export function admit(
   return admittedOf(inputs, allowances, batch, slots);
 }
 
+/** Undefined if only its number can name a record. */
+function retriesOf(
+  { sources, pipelineId, pulledFrom, traits, hasDrawnKeys }: AdmissionInputs,
+  batch: InboundBatch,
+): Retries | undefined {
+  if (pulledFrom !== undefined || traits.replays || hasDrawnKeys) return;
+  return new Retries(sources.retryTables, batch, pipelineId);
+}
+
+/** Handles a retry under a new number. `earlier` says whether the record is settled, or the slot in which it is in flight. */
+function retried(
+  { context: { tracker, counters } }: AdmissionInputs,
+  allowance: Allowance,
+  window: PartitionWindow,
+  earlier: number,
+  batch: InboundBatch,
+  place: number,
+): void {
+  counters.joined++;
+  if (earlier === settledRecord) {
+    if (window.settle(window.entry)) tracker.raised.push(window);
+    return tracker.answer(batch, place, Outcome.Accepted);
+  }
+  allowance.room--;
+  allowance.copies++;
+  tracker.joinRetry(earlier, batch, place, window);
+}
+
 /** True if a settled number does not prove that the record is a repeat. */
 function mayBeNew(
-  { areFreshInOrder, unanswered }: AdmissionInputs,
+  { pulledFrom, traits, producerId }: AdmissionInputs,
   window: PartitionWindow,
   { ids }: InboundBatch,
   place: number,
 ): boolean {
-  if (window.isFresh) return !areFreshInOrder;
-  const range = unanswered.find((it) => it.partition === window.partition);
-  if (range === undefined) return false;
+  const { replays, findsNumbers, unanswered = [] } = traits;
+  // Threads may push fresh events in any order.
+  if (window.isFresh) return !findsNumbers;
+  if (pulledFrom !== undefined || replays) return false;
   const sequence = ids.sequence(place);
-  return sequence >= range.first && sequence <= range.last &&
-    sequence < window.ownFrom;
+  const isUnanswered = unanswered.some(({ partition, first, last }) =>
+    partition === window.partition && first <= sequence && sequence <= last
+  );
+  if (isUnanswered && producerId !== "") return sequence < window.ownFrom;
+  return !findsNumbers;
 }
 
 function admittedOf(

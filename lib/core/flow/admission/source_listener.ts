@@ -18,6 +18,10 @@ export interface SourceListener {
   pressed(level: BackpressureLevel, pause: boolean, pauseMs?: number): void;
   /** Throws if the client may not push records with these ids. Called before a batch has any effect. */
   requireSources?(ids: Pick<RecordIds, "eachSourceId">): void;
+  /** True if this process has drawn all idempotency keys of the batch. */
+  hasDrawnKeys?(batchId: string): boolean;
+  /** True if the batch had a caller of its own, which has left. */
+  hasLeft?(batchId: string): boolean;
   /** Called when `mayRead` becomes true again. */
   readable(): void;
   /**

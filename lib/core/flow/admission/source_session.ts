@@ -314,7 +314,7 @@ export class SourceSession implements BatchSender {
     const nowMs = context.ports.clock.nowMs();
     setIngestionTime(view, nowMs, badTexts);
     const isPushed = this.#pulledFrom === undefined;
-    const { replays, freshPartition, findsNumbers = false } = this.traits;
+    const { replays, freshPartition } = this.traits;
     const batch = new InboundBatch(this, view, context);
     batch.rewound = this.#listener.rewound;
     if (isPushed && !replays) batch.checksums = "computed";
@@ -335,8 +335,9 @@ export class SourceSession implements BatchSender {
         bytes,
         badTexts,
         rivals,
-        areFreshInOrder: findsNumbers,
-        unanswered: this.traits.unanswered ?? [],
+        traits: this.traits,
+        producerId: this.producerId,
+        hasDrawnKeys: this.#listener.hasDrawnKeys?.(batch.batchId) === true,
       },
       batch,
       slots,
@@ -376,6 +377,10 @@ export class SourceSession implements BatchSender {
     const window = source && sources.window(source, partition);
     if (window?.giveUp({ first, last })) context.tracker.raised.push(window);
     context.flushAcks();
+  }
+
+  hasLeft({ batchId }: InboundBatch): boolean {
+    return this.#listener.hasLeft?.(batchId) === true;
   }
 
   onAcked(batch: InboundBatch): void {

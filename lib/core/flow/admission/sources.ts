@@ -18,6 +18,7 @@ import type {
   TakenSource,
 } from "../pipelines/pipelines.ts";
 import { partitionStarts } from "./partition_starts.ts";
+import { RetryTables } from "./retries.ts";
 
 /** Further partitions, as a share of `partitionsTrackedMax`, for sources that have few and that a pipeline takes. */
 const partitionReserveShare = 1 / 8;
@@ -55,6 +56,7 @@ export class Source implements TakenSource {
 }
 
 export class Sources {
+  readonly retryTables: RetryTables;
   readonly #context: FlowContext;
   readonly #pipelines: Pick<Pipelines, "entriesFor">;
   readonly #byId: Map<string, Source> = new Map();
@@ -76,6 +78,7 @@ export class Sources {
   constructor(context: FlowContext, pipelines: Pick<Pipelines, "entriesFor">) {
     this.#context = context;
     this.#pipelines = pipelines;
+    this.retryTables = new RetryTables(context.ports.clock);
   }
 
   /** Number of tracked partitions. */

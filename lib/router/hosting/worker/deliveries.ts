@@ -13,6 +13,7 @@ import {
 } from "../../../connectors/shared/contract/backlog.ts";
 import type { Deliver } from "../../../connectors/shared/contract/listener_contract.ts";
 import type { Rest } from "../../../connectors/shared/source/rest.ts";
+import { type OpenRequest, RequestRetries } from "./request_retries.ts";
 
 /** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
 const deliveredRecordsMax = 100_000;
@@ -24,11 +25,14 @@ const busyDeliveryMs = 1;
 interface Delivery {
   readonly answer: PromiseWithResolvers<readonly string[]>;
   readonly reasons: string[];
+  readonly open: OpenRequest | undefined;
   bytes: number;
   unsettled: number;
 }
 
 export class Deliveries {
+  /** The reads of one source share it. */
+  retries: RequestRetries = new RequestRetries();
   /** Called when the flow has all records, and senders are refused until one of so many gets an ack. */
   onWait: (awaitedAcks: number) => void = () => {};
   /** The first sequence number. */
@@ -74,10 +78,13 @@ export class Deliveries {
     return this.#isOpen;
   }
 
-  readonly deliver: Deliver = (records) => {
+  readonly deliver: Deliver = (records, request) => {
     if (!this.#isOpen) return Promise.reject(notTaken());
     if (records.length === 0) return Promise.resolve([]);
+    if (request && this.retries.isSettled(request)) return Promise.resolve([]);
     if (this.#isRefusing) return Promise.reject(bufferFull());
+    const joined = request && this.retries.join(request);
+    if (joined) return joined;
     if (
       this.#isAtBound ||
       !this.#backlog.fits(this.#waitingBytes, payloadBytes(records))
@@ -91,6 +98,7 @@ export class Deliveries {
     const delivery: Delivery = {
       answer: Promise.withResolvers(),
       reasons: [],
+      open: request && this.retries.begin(request),
       bytes: 0,
       unsettled: records.length,
     };
@@ -140,6 +148,7 @@ export class Deliveries {
         if (--delivery.unsettled > 0) continue;
         this.#bytes -= delivery.bytes;
         delivery.answer.resolve(delivery.reasons);
+        if (delivery.open) this.retries.settle(delivery.open, delivery.reasons);
       }
     }
     if (this.#isAtBound) this.#wake();
@@ -148,15 +157,23 @@ export class Deliveries {
   /** Fails the open deliveries, and new ones until the next ack. The records stay in the flow. */
   refuseUntilAck(): void {
     this.#isRefusing = this.#unsettled.size > 0;
-    const error = bufferFull();
-    for (const { answer } of this.#unsettled.values()) answer.reject(error);
+    this.#failAll(bufferFull());
   }
 
   /** Fails the open deliveries, because their acks will not arrive. */
   close(): void {
     this.#stop();
-    const error = notTaken();
-    for (const { answer } of this.#unsettled.values()) answer.reject(error);
+    this.#failAll(notTaken());
+    for (const { open } of this.#unsettled.values()) {
+      if (open) this.retries.forget(open);
+    }
+  }
+
+  #failAll(error: ConveyorError): void {
+    for (const { answer, open } of this.#unsettled.values()) {
+      answer.reject(error);
+      if (open) this.retries.refuse(open, error);
+    }
   }
 
   get #isAtBound(): boolean {

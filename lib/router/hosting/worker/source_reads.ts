@@ -200,8 +200,8 @@ export class SourceReads {
     await this.#source.close?.();
   }
 
-  readonly #deliver: Deliver = (records) =>
-    this.#deliveries?.deliver(records) ?? Promise.reject(notTaken());
+  readonly #deliver: Deliver = (records, request) =>
+    this.#deliveries?.deliver(records, request) ?? Promise.reject(notTaken());
 
   readonly #skipped = (): string | undefined => {
     const text = "listen" in this.#source
@@ -317,6 +317,7 @@ export class SourceReads {
     const rest = source.collects ? new Rest() : undefined;
     const deliveries = new Deliveries(request.position, signal, backlog, rest);
     deliveries.onWait = (acks) => void this.#showWait(request, acks);
+    if (this.#deliveries) deliveries.retries = this.#deliveries.retries;
     this.#deliveries = deliveries;
     if (signal.aborted) return;
     this.#reads.set(request.read, deliveries);

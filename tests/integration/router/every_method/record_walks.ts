@@ -107,7 +107,7 @@ export const recordWalks: readonly Walk[] = [
       assertEquals(await push(here, pushRecords, 1n), AckStatus.Rejected);
       await here.answers(createPipeline, { config: pipeline(sourceId) });
       assertEquals(await push(here, pushRecords, 1n), AckStatus.Accepted);
-      assertEquals(await push(here, pushRecords, 1n), AckStatus.Duplicate);
+      assertEquals(await push(here, pushRecords, 1n), AckStatus.Accepted);
       assertEquals(
         await push(there, source.pushRecords, 2n),
         AckStatus.Accepted,

@@ -40,6 +40,8 @@ export interface EventBatch {
   readonly batchId: string;
   readonly count: number;
   readonly bytes: Uint8Array;
+  /** False if each event has got a random idempotency key. */
+  readonly hasOwnKeys: boolean;
 }
 
 /** Numbers the events from `first` on. An event without an idempotency key gets a random one. */
@@ -58,7 +60,7 @@ export function batchOfEvents(
   while (events.next()) events.writeRecord(records);
   const bytes = copyOf(records.written);
   if (records.bytes.length > eventBatchBytesKept) records.free();
-  return { batchId, count, bytes };
+  return { batchId, count, bytes, hasOwnKeys: events.hasOwnKeys };
 }
 
 function writeText(out: ByteWriter, tag: number, text: string): void {
@@ -78,6 +80,8 @@ function copyOf(bytes: Uint8Array): Uint8Array {
 
 /** Stands at one event of a canonical request. */
 class EventCursor {
+  /** True once an event with an idempotency key is written. */
+  hasOwnKeys = false;
   readonly #reader: WireReader;
   readonly #view: DataView;
   #sequence: number;
@@ -131,6 +135,7 @@ class EventCursor {
     out.range(idHead.view, 0, idHead.length).varint(this.#sequence)
       .byte(idTags.idempotencyKey);
     if (this.#idempotencyKeyEnd > this.#start) {
+      this.hasOwnKeys = true;
       out.range(this.#view, this.#start + 1, this.#idempotencyKeyEnd);
     } else writeRandomKey(out.byte(randomKeyBytes));
   }

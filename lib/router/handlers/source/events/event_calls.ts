@@ -33,6 +33,8 @@ interface Call {
   readonly batch: EventBatch;
   readonly answer: PromiseWithResolvers<void>;
   unsettled: number;
+  /** The batch in the flow, while only some of its events are settled. */
+  partial?: InboundBatch | undefined;
 }
 
 export class EventCalls {
@@ -53,6 +55,8 @@ export class EventCalls {
     this.#session = flow.openSource({
       acked: (batch) => this.#acked(batch),
       readable: () => this.#updateSoon(),
+      hasDrawnKeys: (id) => this.#calls.get(id)?.batch.hasOwnKeys === false,
+      hasLeft: (id) => !this.#calls.has(id),
       granted: () => {},
       pressed: () => {},
     }, { producerId, isUnary: true });
@@ -70,7 +74,7 @@ export class EventCalls {
   ): Promise<PushEventsResponse> {
     const { room, sourceId } = this.#parts;
     const answer = Promise.withResolvers<void>();
-    const call = { batch, answer, unsettled: batch.count };
+    const call: Call = { batch, answer, unsettled: batch.count };
     this.#calls.set(batch.batchId, call);
     try {
       if (this.#waiting.size === 0 && this.#hasRoom()) this.#admit(call);
@@ -78,6 +82,8 @@ export class EventCalls {
       await abortable(answer.promise, signal);
       return { settled: batch.count };
     } finally {
+      // The retry of a failed call also has the events that are settled.
+      call.partial?.retries?.rememberSettled();
       this.#calls.delete(batch.batchId);
       this.#endWait(call);
       this.#updateSoon();
@@ -108,7 +114,9 @@ export class EventCalls {
     const { sourceId, partition } = this.#parts;
     const { count, refused } = batch.freshRanges();
     const call = this.#calls.get(batch.batchId);
+    if (call) call.partial = batch.open > 0 ? batch : undefined;
     if (refused !== undefined) {
+      if (call) batch.retries?.rememberSettled();
       const first = batch.ids.sequence(0);
       const last = batch.ids.sequence(batch.count - 1);
       this.#rejected.push({ sourceId, partition, first, last });

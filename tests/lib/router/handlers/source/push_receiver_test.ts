@@ -43,6 +43,7 @@ class Pushed {
       this.requests,
       new AbortController(),
     );
+    this.session.traits = { replays: true };
   }
 
   push(from: number, to: number): void {

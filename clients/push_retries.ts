@@ -1,0 +1,149 @@
+/**
+ * Recognises the retry of a fresh event whose caller has left. The router cannot see that, because the stream stays open.
+ *
+ * Example: the sink is down, and a push of "order-17" times out after the client has sent it. The next push of that
+ * event sends nothing, and waits for the ack of the first. If that ack has come meanwhile, the push resolves at once.
+ */
+import { systemClock } from "../lib/base/clock.ts";
+import { crc32c } from "../lib/base/crc32c.ts";
+import { LeftKeys } from "../lib/base/left_keys.ts";
+import { PassingMap } from "../lib/base/passing_map.ts";
+import { retryDigest } from "../lib/base/retry_digest.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { Record } from "../proto/messages/common.ts";
+import { AckStatus } from "../proto/messages/source.ts";
+import { recordCodec } from "../proto/shared_codecs.ts";
+import { isRejected } from "./push_error.ts";
+import type { RecordOutcome } from "./push_ledger.ts";
+import type { PushQueue } from "./push_queue.ts";
+import { abortOf, limitWait, type PushOptions } from "./push_wait.ts";
+
+type Event = MessageInit<Record>;
+type Outcomes = readonly RecordOutcome[];
+type Waiter = PromiseWithResolvers<Outcomes>;
+
+/** An event of a push that has lost its caller. The retries of that push share one set. */
+interface OpenEvent {
+  readonly waiters: Set<Waiter>;
+  readonly place: number;
+}
+
+export class PushRetries {
+  readonly #queue: Pick<PushQueue, "add">;
+  /** By their digests. */
+  readonly #open = new PassingMap<string, OpenEvent>();
+  readonly #settled = new LeftKeys<string>(systemClock);
+  /** The hashes of the keys of both. They spare the digest for most events. */
+  readonly #hashes = new LeftKeys<number>(systemClock);
+
+  constructor(queue: Pick<PushQueue, "add">) {
+    this.#queue = queue;
+  }
+
+  /** Pushes the events that are no retries, and resolves with the outcomes of all. */
+  push(events: readonly Event[], options: PushOptions): Promise<Outcomes> {
+    this.#settled.prune();
+    const mayBeRetry = this.#hashes.prune() && !abortOf(options) &&
+      events.some((event) => this.#hashes.has(hashOf(event)));
+    return mayBeRetry
+      ? this.#retry(events, options)
+      : this.#send(events, options);
+  }
+
+  #send(records: readonly Event[], options: PushOptions): Promise<Outcomes> {
+    const onLeft = (sent: Promise<Outcomes>) => this.#follow(records, sent);
+    return this.#queue.add({ records, areFresh: true, onLeft }, options);
+  }
+
+  async #retry(
+    events: readonly Event[],
+    options: PushOptions,
+  ): Promise<Outcomes> {
+    const digests = events.map(digestOf);
+    const outcomes = new Array<RecordOutcome>(events.length);
+    const waiters = new Map<Set<Waiter>, Waiter>();
+    const waits: Promise<unknown>[] = [];
+    const unknown: number[] = [];
+    for (const [at, digest] of digests.entries()) {
+      const open = this.#open.get(digest);
+      if (open) {
+        const waiter = waiters.get(open.waiters) ?? Promise.withResolvers();
+        waiters.set(open.waiters, waiter);
+        open.waiters.add(waiter);
+        waits.push(waiter.promise.then((all) => {
+          outcomes[at] = all[open.place]!;
+        }));
+      } else if (this.#settled.has(digest)) {
+        const id = events[at]!.id!;
+        outcomes[at] = { id, status: AckStatus.Accepted, error: "" };
+      } else unknown.push(at);
+    }
+    if (unknown.length > 0) {
+      const sent = this.#send(unknown.map((at) => events[at]!), options);
+      waits.push(sent.then((all) => {
+        for (const [place, at] of unknown.entries()) outcomes[at] = all[place]!;
+      }));
+    }
+    const endWait = limitWait(options, (reason) => {
+      for (const { reject } of waiters.values()) reject(reason);
+    });
+    // Each wait ends by the same limit, so this sees the outcomes of all that were in time.
+    const ends = await Promise.allSettled(waits);
+    endWait();
+    for (const [set, waiter] of waiters) set.delete(waiter);
+    const failed = ends.find((end) => end.status === "rejected");
+    if (failed === undefined) return outcomes;
+    this.#remember(events.map(hashOf), digests, outcomes);
+    throw failed.reason;
+  }
+
+  /** Waits for the outcomes in place of the caller that has left. */
+  async #follow(
+    events: readonly Event[],
+    sent: Promise<Outcomes>,
+  ): Promise<void> {
+    const hashes = events.map(hashOf);
+    const digests = events.map(digestOf);
+    const waiters = new Set<Waiter>();
+    for (const hash of hashes) this.#hashes.add(hash);
+    for (const [place, digest] of digests.entries()) {
+      this.#open.set(digest, { waiters, place });
+    }
+    try {
+      const outcomes = await sent;
+      this.#remember(hashes, digests, outcomes);
+      for (const { resolve } of waiters) resolve(outcomes);
+    } catch (error) {
+      for (const { reject } of waiters) reject(error);
+    }
+    for (const digest of digests) {
+      const isOwn = this.#open.get(digest)?.waiters === waiters;
+      if (isOwn) this.#open.delete(digest);
+    }
+  }
+
+  /** An event without an outcome is still open, or was never sent. */
+  #remember(
+    hashes: readonly number[],
+    digests: readonly string[],
+    outcomes: readonly (RecordOutcome | undefined)[],
+  ): void {
+    for (const [at, outcome] of outcomes.entries()) {
+      this.#hashes.add(hashes[at]!);
+      if (outcome && !isRejected(outcome)) this.#settled.add(digests[at]!);
+    }
+  }
+}
+
+function hashOf({ id }: Event): number {
+  return crc32c(id!.idempotencyKey!) | 0;
+}
+
+function digestOf(event: Event): string {
+  const { id, recordType, key, payload, metadata, eventTime } = event;
+  return retryDigest(
+    [recordType ?? ""],
+    [id!.idempotencyKey, key, payload, recordCodec.encode({ eventTime })],
+    Object.entries(metadata ?? {}),
+  );
+}

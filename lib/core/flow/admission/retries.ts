@@ -1,0 +1,128 @@
+/**
+ * Recognises the retry of a pushed record. Only a hash of its idempotency key is computed for each record.
+ *
+ * For example, the sink is down, and a shop pushes "order-17" with a deadline of 1 s:
+ *
+ *   0 s   attempt 1 enters the pipeline in slot 5, and the index gets its key
+ *   2 s   attempt 2 finds slot 5 with the same content, and shares its ack
+ *   3.5 s slot 5 is settled. No caller waits, so its digest is remembered
+ *   4 s   attempt 3 finds the digest, and is answered at once
+ */
+import type { Clock } from "../../../base/clock.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { LeftKeys } from "../../../base/left_keys.ts";
+import { retryDigest } from "../../../base/retry_digest.ts";
+import { sameBytes } from "../../../base/same_bytes.ts";
+import type { AckTracker } from "../acks/ack_tracker.ts";
+import {
+  type InboundBatch,
+  Outcome,
+  type RetriedRecords,
+} from "../acks/inbound_batch.ts";
+import { newRecord, settledRecord } from "../acks/partition_window.ts";
+import { SlotIndex } from "../acks/slot_index.ts";
+import { progressName } from "./progress_name.ts";
+
+/** Records in flight with one key and different contents that a retry is compared with. The retry of an older one is delivered. */
+const sameKeyRecordsMax = 8;
+
+/** The state that all sources of a flow share. */
+export class RetryTables {
+  readonly inFlight: SlotIndex = new SlotIndex();
+  /** Spares the digest for most records. */
+  readonly hashes: LeftKeys<number>;
+  readonly digests: LeftKeys<string>;
+
+  constructor(clock: Clock) {
+    this.hashes = new LeftKeys(clock);
+    this.digests = new LeftKeys(clock);
+  }
+}
+
+/** The retries of one batch. */
+export class Retries implements RetriedRecords {
+  /** False if no record has an idempotency key. */
+  readonly hasKeys: boolean;
+  readonly #tables: RetryTables;
+  readonly #batch: InboundBatch;
+  readonly #pipelineId: string;
+  readonly #mayBeSettled: boolean;
+
+  /** `pipelineId` is the one pipeline that gets the records, or empty. */
+  constructor(tables: RetryTables, batch: InboundBatch, pipelineId: string) {
+    this.#tables = tables;
+    this.#batch = batch;
+    this.#pipelineId = pipelineId;
+    this.hasKeys = !batch.view.hasBareIds;
+    this.#mayBeSettled = tables.digests.prune() && tables.hashes.prune();
+  }
+
+  /**
+   * Returns the slot of an earlier attempt in flight, `settledRecord`, or `newRecord`.
+   * A new record must then take the tracker's next slot.
+   */
+  admit(tracker: AckTracker, place: number): number {
+    const hash = this.#batch.view.idempotencyHash(place);
+    if (hash !== 0) {
+      const slot = this.#tables.inFlight.first(hash);
+      const first = slot && this.#sameRecordFrom(slot, tracker, place);
+      if (first !== 0) return first;
+    }
+    if (this.#isSettled(place, hash)) return settledRecord;
+    if (hash !== 0) this.#tables.inFlight.add(tracker.nextSlot, hash);
+    return newRecord;
+  }
+
+  ended(slot: number): void {
+    if (this.hasKeys) this.#tables.inFlight.delete(slot);
+  }
+
+  remember(place: number): void {
+    this.#tables.hashes.add(this.#batch.view.idempotencyHash(place));
+    this.#tables.digests.add(this.#digestOf(this.#batch, place));
+  }
+
+  rememberSettled(): void {
+    for (const [place, outcome] of this.#batch.outcomes.entries()) {
+      if (outcome === Outcome.Accepted) this.remember(place);
+    }
+  }
+
+  #isSettled(place: number, hash: number): boolean {
+    const { hashes, digests } = this.#tables;
+    return this.#mayBeSettled && hashes.has(hash) &&
+      digests.has(this.#digestOf(this.#batch, place));
+  }
+
+  #sameRecordFrom(from: number, tracker: AckTracker, place: number): number {
+    const own = this.#batch;
+    const name = progressName(own.ids.sourceIds[place]!, this.#pipelineId);
+    const payload = own.view.payload(place);
+    let slot = from;
+    for (let n = 0; slot !== 0 && n < sameKeyRecordsMax; n++) {
+      invariant(tracker.isInFlight(slot), "a key has outlived its record");
+      const { batch, place: at, window } = tracker.originOf(slot);
+      if (
+        window!.account.sourceId === name &&
+        sameBytes(batch.view.payload(at), payload) &&
+        this.#digestOf(batch, at) === this.#digestOf(own, place)
+      ) return slot;
+      slot = this.#tables.inFlight.after(slot);
+    }
+    return 0;
+  }
+
+  /** A record without an idempotency key is named by its number. */
+  #digestOf({ view, ids }: InboundBatch, place: number): string {
+    const key = view.idempotencyKey(place);
+    const number = key.length > 0
+      ? ""
+      : `${ids.partitions[place]}/${ids.sequence(place)}`;
+    const source = ids.sourceIds[place]!;
+    return retryDigest(
+      [source, this.#pipelineId, number, view.recordTypes[place]!],
+      [key, view.key(place), view.payload(place), view.eventTime(place)],
+      view.metadata(place),
+    );
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * Recognises the retry of a request to a source with a port. A retry waits for the records of the first attempt.
+ * If they are settled after their sender has left, a later retry succeeds at once.
+ */
+import { systemClock } from "../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { LeftKeys } from "../../../base/left_keys.ts";
+import { PassingMap } from "../../../base/passing_map.ts";
+import type { KeyedRequest } from "../../../connectors/shared/contract/listener_contract.ts";
+
+type Reasons = readonly string[];
+
+/** The first attempt of a request, until its records are settled. */
+export interface OpenRequest {
+  readonly identity: string;
+  /** True if its sender has left, has got an error, or has sent a retry. */
+  mayComeAgain: boolean;
+  readonly retries: PromiseWithResolvers<Reasons>[];
+}
+
+export class RequestRetries {
+  readonly #open: PassingMap<string, OpenRequest> = new PassingMap();
+  readonly #settled: LeftKeys<string> = new LeftKeys(systemClock);
+
+  isSettled({ identity }: KeyedRequest): boolean {
+    return this.#settled.prune() && this.#settled.has(identity);
+  }
+
+  /** The answer to a retry. Undefined if no earlier attempt is open. */
+  join({ identity, onLeft }: KeyedRequest): Promise<Reasons> | undefined {
+    const open = this.#open.get(identity);
+    if (open === undefined) return undefined;
+    const answer = Promise.withResolvers<Reasons>();
+    open.mayComeAgain = true;
+    open.retries.push(answer);
+    // A long outage would otherwise keep each attempt in memory.
+    onLeft(() => {
+      const at = open.retries.indexOf(answer);
+      if (at < 0) return;
+      open.retries.splice(at, 1);
+      answer.reject(new ConveyorError(Code.Canceled, "The sender has left"));
+    });
+    return answer.promise;
+  }
+
+  begin({ identity, onLeft }: KeyedRequest): OpenRequest {
+    invariant(!this.#open.get(identity), "a request is delivered twice");
+    const open: OpenRequest = { identity, mayComeAgain: false, retries: [] };
+    this.#open.set(identity, open);
+    onLeft(() => open.mayComeAgain = true);
+    return open;
+  }
+
+  /** With `reasons`, some records can never be accepted. */
+  settle(open: OpenRequest, reasons: Reasons): void {
+    if (open.mayComeAgain && reasons.length === 0) {
+      this.#settled.add(open.identity);
+    }
+    this.forget(open);
+    for (const { resolve } of open.retries.splice(0)) resolve(reasons);
+  }
+
+  /** Fails the retries that wait. The records stay in the flow. */
+  refuse(open: OpenRequest, error: ConveyorError): void {
+    open.mayComeAgain = true;
+    for (const { reject } of open.retries.splice(0)) reject(error);
+  }
+
+  /** The next attempt does not wait for this one. */
+  forget(open: OpenRequest): void {
+    const { identity } = open;
+    if (this.#open.get(identity) === open) this.#open.delete(identity);
+  }
+}

@@ -1,0 +1,60 @@
+/** Goal: the retries of a caller that leaves make one record. Method: a sink that keeps each repeat holds its first call. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { eventCaller } from "../../fixtures/services/event_caller.ts";
+
+/** Each attempt has the same idempotency key. */
+type Send = (text: string, timeoutMs: number) => Promise<unknown>;
+
+async function passOutage(setup: RouterSetup, send: Send): Promise<void> {
+  const stored: string[] = [];
+  const mended = Promise.withResolvers<void>();
+  await setup.sink("store", async ({ payload }) => {
+    stored.push(new TextDecoder().decode(payload));
+    await mended.promise;
+  });
+  const leave = () => assertRejects(() => send("1", 300));
+  await until(async () => await leave() && stored.length > 0);
+  await leave();
+  const waiting = send("1", 60_000);
+  mended.resolve();
+  await waiting;
+  await send("2", 60_000);
+  await send("1", 60_000);
+  assertEquals(stored, ["1", "2"]);
+}
+
+Deno.test("the retries of a Push call make one record", async () => {
+  await using setup = await RouterSetup.start();
+  await (await setup.admin()).createPipeline(line("store"));
+  await using caller = await eventCaller(setup.url);
+  await passOutage(
+    setup,
+    (text, timeoutMs) => caller.push({ text, idempotencyKey: "a" }, timeoutMs),
+  );
+});
+
+Deno.test("the retries of a webhook make one record", async () => {
+  await using setup = await RouterSetup.start();
+  const listen = `127.0.0.1:${freePort()}`;
+  await (await setup.admin()).apply({
+    id: "line",
+    enabled: true,
+    stages: [
+      { id: "in", connector: { http: { listen, id_with_body: false } } },
+      { id: "out", sink: "store" },
+    ],
+    edges: ["in -> out"],
+  });
+  await passOutage(setup, async (body, timeoutMs) => {
+    const answer = await fetch(`http://${listen}`, {
+      method: "POST",
+      headers: { "idempotency-key": "a" },
+      body,
+      signal: AbortSignal.timeout(timeoutMs),
+    });
+    assertEquals(await answer.json(), { accepted: 1 });
+  });
+});

@@ -1,0 +1,83 @@
+import { assertEquals } from "@std/assert";
+import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import type { Fields } from "../../../fixtures/wire/record_messages.ts";
+
+function slowWorld(): FlowWorld {
+  const world = new FlowWorld();
+  world.serve("archive", (all) => ({ ...writesAll(all), afterMs: 500 }));
+  world.flow.setPipeline(straight());
+  return world;
+}
+
+/** An attempt of one order under a number of its own. */
+function attempt(sequenceNumber: number, more: Fields = {}): Fields {
+  const idempotencyKey = Uint8Array.of(17);
+  const id = { sourceId: "orders", sequenceNumber, idempotencyKey };
+  return order(17, { id, ...more });
+}
+
+Deno.test("Flow joins a retry to its record in flight, and holds the offset for both", () => {
+  const world = slowWorld();
+  const source = world.source();
+  source.push([attempt(1, { metadata: { traceparent: "a" } })]);
+  source.push([attempt(2, { metadata: { traceparent: "b" } })]);
+  source.push([attempt(2, { metadata: { traceparent: "b" } }), attempt(3)]);
+  world.time.pass(300);
+  assertEquals([source.acks, world.committed.get("orders/0")], [[], undefined]);
+  world.time.pass(5_000);
+  assertEquals(source.outcomes(), Array(4).fill("Accepted"));
+  assertEquals(world.sequencesOf("archive").flat(), [1]);
+  assertEquals(world.committed.get("orders/0"), 3n);
+  assertEquals(world.flow.inFlight, { records: 0, bytes: 0, partitions: 1 });
+  world.flow.close();
+});
+
+Deno.test("Flow delivers other content under a known key, and a record whose caller has had its ack", () => {
+  const world = slowWorld();
+  const source = world.source();
+  source.push([
+    attempt(1),
+    attempt(2, { payload: Uint8Array.of(1) }),
+    attempt(3, { key: Uint8Array.of(1) }),
+    attempt(4, { recordType: "refund" }),
+    attempt(5, { metadata: { tenant: "b" } }),
+  ]);
+  world.time.pass(5_000);
+  source.push([attempt(6)]);
+  world.time.pass(5_000);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3, 4, 5, 6]);
+  world.flow.close();
+});
+
+Deno.test("Flow remembers a record that is settled after its caller has left", () => {
+  const world = slowWorld();
+  const first = world.source();
+  first.push([attempt(1), order(2)]);
+  first.session.close();
+  world.time.pass(5_000);
+  const second = world.source();
+  second.session.traits = {};
+  second.push([order(2), attempt(3)]);
+  world.time.pass(5_000);
+  assertEquals(second.outcomes(), ["Accepted", "Accepted"]);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2]);
+  assertEquals(world.committed.get("orders/0"), 3n);
+  world.flow.close();
+});
+
+Deno.test("Flow delivers the records of a plain producer that counts from 1 again", () => {
+  const world = slowWorld();
+  for (const [night, count] of [[1, 3], [2, 2]]) {
+    const job = world.source();
+    job.session.traits = {};
+    job.push(orders(1, count, { payload: Uint8Array.of(night) }));
+    world.time.pass(5_000);
+    job.session.close();
+  }
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3, 1, 2]);
+  assertEquals(world.committed.get("orders/0"), 3n);
+  world.flow.close();
+});
