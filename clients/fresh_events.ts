@@ -9,7 +9,7 @@ import type { MessageInit } from "../proto/codec.ts";
 import type { Record } from "../proto/messages/common.ts";
 import type { PushConnection } from "./push_connection.ts";
 import { isRejected } from "./push_error.ts";
-import type { RecordOutcome } from "./push_ledger.ts";
+import type { PushKind, RecordOutcome } from "./push_ledger.ts";
 import { sharedBlockBytes } from "./limits.ts";
 
 const keyBytes = 16;
@@ -34,13 +34,14 @@ export class FreshEvents {
   /** The records have their keys. */
   async push(
     records: readonly MessageInit<Record>[],
+    kind: PushKind = "keyed",
   ): Promise<readonly RecordOutcome[]> {
     const partition = this.#partition;
     const numbered = records.map((record) => ({
       ...record,
       id: { ...record.id, partition, sequenceNumber: this.#next++ },
     }));
-    const outcomes = await this.#connection.push(numbered, true);
+    const outcomes = await this.#connection.push(numbered, kind);
     const rejected = outcomes.filter(isRejected);
     if (rejected.length > 0) {
       await this.#connection.giveUp(rejected.map(({ id }) => id));

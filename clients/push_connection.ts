@@ -13,7 +13,7 @@ import type { Transport } from "../lib/core/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import type { AckWaits } from "./ack_waits.ts";
-import type { PushLedger, RecordOutcome } from "./push_ledger.ts";
+import type { PushKind, PushLedger, RecordOutcome } from "./push_ledger.ts";
 import { PushStream } from "./push_stream.ts";
 import type { PushAnswer, PushWire } from "./push_wire.ts";
 import { StallNotice } from "./stall_notice.ts";
@@ -60,10 +60,10 @@ export class PushConnection {
 
   push(
     records: readonly MessageInit<Record>[],
-    areFresh = false,
+    kind?: PushKind,
   ): Promise<readonly RecordOutcome[]> {
     this.#parts.signal.throwIfAborted();
-    return this.#sent(this.#parts.ledger.add(records, areFresh));
+    return this.#sent(this.#parts.ledger.add(records, kind));
   }
 
   giveUp(ids: readonly MessageInit<RecordId>[]): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
 import { PassingMap } from "../lib/base/passing_map.ts";
+import { drawnKeysSuffix } from "../lib/core/records/drawn_keys.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
@@ -48,6 +49,9 @@ export interface PushBatch {
   readonly awaitedAcks?: number;
 }
 
+/** Fresh events have idempotency keys that the client has drawn, or some of their own. */
+export type PushKind = "numbered" | "drawn" | "keyed";
+
 /** Skipped records, until the router confirms that it knows. */
 interface GivenUp {
   readonly ranges: readonly RecordRange[];
@@ -67,7 +71,7 @@ enum State {
 interface Push {
   readonly number: number;
   readonly records: readonly MessageInit<Record>[];
-  readonly areFresh: boolean;
+  readonly kind: PushKind;
   readonly outcomes: RecordOutcome[];
   readonly states: State[];
   /** All records before this index are sent. */
@@ -140,7 +144,7 @@ export class PushLedger {
   /** Adds records. Resolves with their results, in order. */
   add(
     records: readonly MessageInit<Record>[],
-    areFresh = false,
+    kind: PushKind = "numbered",
   ): Promise<readonly RecordOutcome[]> {
     if (records.length === 0) return Promise.resolve([]);
     const { promise, resolve, reject } = Promise.withResolvers<
@@ -150,7 +154,7 @@ export class PushLedger {
     const push: Push = {
       number: this.#pushCount++,
       records,
-      areFresh,
+      kind,
       outcomes: new Array<RecordOutcome>(records.length),
       states: records.map(() => State.Unsent),
       from: 0,
@@ -221,7 +225,8 @@ export class PushLedger {
     );
     if (!this.hasUnsent) this.#onAllSent();
     if (batch.left === 0) return this.next(max, bytesMax, sharedMax);
-    const batchId = `${++this.#count}`;
+    const isDrawn = batch.pushes.every(({ kind }) => kind === "drawn");
+    const batchId = `${++this.#count}${isDrawn ? drawnKeysSuffix : ""}`;
     this.#batches.set(batchId, batch);
     return { batchId, records: batch.records };
   }
@@ -411,7 +416,7 @@ export class PushLedger {
     if (status !== AckStatus.Rejected) this.#sent?.noteSettled(record);
     else if (mayPassLater(errorMessage)) {
       this.#sent?.noteRefused(record);
-      if (push.areFresh) this.#rejectUnsent(push, errorMessage);
+      if (push.kind !== "numbered") this.#rejectUnsent(push, errorMessage);
     }
     this.#end(push, place, status, errorMessage);
     return true;

@@ -28,7 +28,7 @@ type Outcomes = readonly RecordOutcome[];
 export interface PushedRecords {
   readonly records: readonly MessageInit<Record>[];
   readonly areFresh: boolean;
-  /** Called if the caller leaves after the stream has got the records. */
+  /** Called if the caller leaves after the stream has got the records. Defined only for fresh events with their own keys. */
   readonly onLeft?: (sent: Promise<Outcomes>) => void;
 }
 

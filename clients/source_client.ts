@@ -252,9 +252,10 @@ export class SourceClient implements AsyncDisposable {
   }
 
   #send(
-    { records, areFresh }: PushedRecords,
+    { records, areFresh, onLeft }: PushedRecords,
   ): Promise<readonly RecordOutcome[]> {
-    return (areFresh ? this.#fresh : this.#connection).push(records);
+    if (!areFresh) return this.#connection.push(records);
+    return this.#fresh.push(records, onLeft ? "keyed" : "drawn");
   }
 
   /** Runs a call for which `drain` waits. */

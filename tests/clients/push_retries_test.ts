@@ -38,7 +38,7 @@ for (const status of [AckStatus.Accepted, AckStatus.Rejected]) {
 Deno.test("PushLedger sends no further fresh event of a push after a rejection", async () => {
   const ledger = new PushLedger("s");
   const ids = [1n, 2n, 3n].map((sequenceNumber) => ({ sequenceNumber }));
-  const pushed = ledger.add(ids.map((id) => ({ id })), true);
+  const pushed = ledger.add(ids.map((id) => ({ id })), "drawn");
   ledger.ack(ledger.next(1)!.batchId, [{
     recordId: ids[0],
     status: AckStatus.Rejected,

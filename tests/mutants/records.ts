@@ -363,7 +363,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "no further",
   edits: [{
     file: "clients/push_ledger.ts",
-    from: "if (push.areFresh)",
+    from: 'if (push.kind !== "numbered")',
     to: "if (false)",
   }],
 }, {

@@ -36,6 +36,27 @@ Deno.test("the retries of a Push call make one record", async () => {
   );
 });
 
+Deno.test("the retries of two clients make one record", async () => {
+  await using setup = await RouterSetup.start();
+  await (await setup.admin()).createPipeline(line("store"));
+  const stored: string[] = [];
+  const mended = Promise.withResolvers<void>();
+  await setup.sink("store", async ({ payload }) => {
+    stored.push(new TextDecoder().decode(payload));
+    await mended.promise;
+  });
+  const order = { id: { idempotencyKey: "a" }, text: "1" };
+  const clients = [await setup.source(), await setup.source()];
+  const pushes = clients.map((client) => client.push(order));
+  const admin = await setup.admin();
+  await until(async () =>
+    (await admin.metrics()).conveyor_records_joined_total === 1
+  );
+  mended.resolve();
+  await Promise.all(pushes);
+  assertEquals(stored, ["1"]);
+});
+
 Deno.test("the retries of a webhook make one record", async () => {
   await using setup = await RouterSetup.start();
   const listen = `127.0.0.1:${freePort()}`;
