@@ -128,8 +128,18 @@ export class Ledger {
     ];
   }
 
-  /** A process has ended, so a producer does not know the outcome of its open pushes. */
+  /** A process has stopped cleanly. Of a source service, it stores only the position of the oldest waiting record. */
   stopped(): void {
+    const { source, ways } = this.#features;
+    if (source === "pulled" && !ways.includes("buffer")) {
+      this.orders.filter((it) => it.settledAtMs === undefined)
+        .forEach(allowRepeat);
+    }
+    this.#cutPushes();
+  }
+
+  /** A producer does not know the outcome of the pushes that were open at the end of a process. */
+  #cutPushes(): void {
     for (const order of this.orders) {
       if (order.isAcked) continue;
       allowRepeat(order);
@@ -147,7 +157,7 @@ export class Ledger {
       order.settledAtMs = undefined;
       if (isReadAgain) allowRepeat(order);
     }
-    this.stopped();
+    this.#cutPushes();
   }
 
   /** A process has ended during the call with this row. */

@@ -90,7 +90,7 @@ export class Line {
   async take(step: LineStep): Promise<void> {
     if (!isPossible(step, this.#state)) return;
     await this.load();
-    await this.#work(step);
+    await this.#unlessStuck(this.#work(step));
     this.#state = stateAfter(step, this.#state);
     this.send();
     await this.check();
@@ -174,6 +174,17 @@ export class Line {
         this.#editions[step.slice("edit-".length) as keyof Editions]++;
         return this.#apply();
     }
+  }
+
+  /** A replay, for one, waits for ever. */
+  async #unlessStuck(work: Promise<unknown>): Promise<void> {
+    let hasEnded = false;
+    work.catch(() => {}).then(() => hasEnded = true);
+    const { ledger } = this;
+    const { time } = this.#place;
+    await time.within(2 * standstillMs, () => hasEnded, () => ledger.arrivals);
+    if (!hasEnded) throw new Error("The step does not end");
+    await work;
   }
 
   async #apply(isRename = false): Promise<void> {

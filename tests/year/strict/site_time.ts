@@ -7,7 +7,9 @@ import type { CheckpointClient } from "@conveyor/grpc";
 import { until } from "../../fixtures/time/until.ts";
 
 const tickMs = 250;
-const pollMs = 25;
+const pollMs = 50;
+/** Routers that store nothing for so long, in real time, are broken. */
+const stallMs = 180_000;
 
 export class SiteTime implements Disposable {
   nowMs = 0;
@@ -34,7 +36,7 @@ export class SiteTime implements Disposable {
       if (reached !== progress()) [reached, sinceMs] = [progress(), this.nowMs];
       isHeld = await holds();
       return isHeld || this.nowMs - sinceMs > ms;
-    }, { pollMs, progress: () => this.nowMs });
+    }, { pollMs, stallMs, progress: () => this.nowMs });
     return isHeld;
   }
 
