@@ -6,6 +6,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
+from listening import listen
 from conveyor import lookup_pb2 as pb, lookup_pb2_grpc as rpc
 
 ADVICE = {"rain": "take an umbrella", "snow": "wear boots"}
@@ -26,6 +27,6 @@ class Lookup(rpc.LookupServiceServicer):
 # By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
 server = grpc.server(ThreadPoolExecutor(), options=[("grpc.max_receive_message_length", 64 << 20)])
 rpc.add_LookupServiceServicer_to_server(Lookup(), server)
-server.add_insecure_port(sys.argv[1])
+listen(server, sys.argv[1])
 server.start()
 server.wait_for_termination()

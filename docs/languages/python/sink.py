@@ -9,6 +9,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
+from listening import listen
 from conveyor import sink_pb2 as pb, sink_pb2_grpc as rpc
 
 
@@ -42,6 +43,6 @@ class Sink(rpc.SinkServiceServicer):
 # By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
 server = grpc.server(ThreadPoolExecutor(), options=[("grpc.max_receive_message_length", 64 << 20)])
 rpc.add_SinkServiceServicer_to_server(Sink(sys.argv[2]), server)
-server.add_insecure_port(sys.argv[1])
+listen(server, sys.argv[1])
 server.start()
 server.wait_for_termination()

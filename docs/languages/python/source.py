@@ -6,6 +6,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
+from listening import listen
 from conveyor import common_pb2 as common, source_pb2_grpc as rpc
 
 # A batch must fit into a message, so long lines end it early.
@@ -42,6 +43,6 @@ class Source(rpc.SourceServiceServicer):
 
 server = grpc.server(ThreadPoolExecutor())
 rpc.add_SourceServiceServicer_to_server(Source(sys.argv[2]), server)
-server.add_insecure_port(sys.argv[1])
+listen(server, sys.argv[1])
 server.start()
 server.wait_for_termination()

@@ -7,6 +7,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
+from listening import listen
 from conveyor import transform_pb2 as pb, transform_pb2_grpc as rpc
 
 
@@ -42,6 +43,6 @@ class Transform(rpc.TransformServiceServicer):
 # By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
 server = grpc.server(ThreadPoolExecutor(), options=[("grpc.max_receive_message_length", 64 << 20)])
 rpc.add_TransformServiceServicer_to_server(Transform(), server)
-server.add_insecure_port(sys.argv[1])
+listen(server, sys.argv[1])
 server.start()
 server.wait_for_termination()

@@ -41,7 +41,7 @@ async function rebuild(project: LanguageProject): Promise<void> {
     const changed = project.read(file)
       .replace("Server::builder()", server!)
       .replace('Endpoint::from_shared(format!("http://{router}"))?', endpoint!)
-      .replace("use_tls: false", "use_tls: true")
+      .replace("use_tls: needs_tls(address)", "use_tls: true")
       .replace(
         /((?:Server|Client)::new\([^;]*);/,
         "$1.send_compressed(CompressionEncoding::Gzip);",

@@ -18,6 +18,7 @@ import type {
   Role,
 } from "../../fixtures/services/language_project.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { accessFolderStep } from "./access_folder.ts";
 
 /** In the order of their ports in the pipeline. */
 export const roles: readonly Role[] = ["source", "transform", "lookup", "sink"];
@@ -120,6 +121,7 @@ export async function weatherSteps(
     return stderr;
   };
 
+  await accessFolderStep(t, project);
   await t.step("check-service passes each service", async () => {
     for (const [role, port] of services.ports) {
       const line =

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	pb "example.com/weather/conveyor/lookuppb"
+	"example.com/weather/protection"
 	"google.golang.org/grpc"
 )
 
@@ -43,7 +44,7 @@ func main() {
 		log.Fatal(err)
 	}
 	// By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
-	server := grpc.NewServer(grpc.MaxRecvMsgSize(64 << 20))
+	server := grpc.NewServer(protection.For(listener), grpc.MaxRecvMsgSize(64<<20))
 	pb.RegisterLookupServiceServer(server, lookup{})
 	log.Fatal(server.Serve(listener))
 }

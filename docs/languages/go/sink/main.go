@@ -13,6 +13,7 @@ import (
 	"os"
 
 	pb "example.com/weather/conveyor/sinkpb"
+	"example.com/weather/protection"
 	"google.golang.org/grpc"
 )
 
@@ -64,7 +65,7 @@ func main() {
 		log.Fatal(err)
 	}
 	// By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
-	server := grpc.NewServer(grpc.MaxRecvMsgSize(64 << 20))
+	server := grpc.NewServer(protection.For(listener), grpc.MaxRecvMsgSize(64<<20))
 	pb.RegisterSinkServiceServer(server, sink{file: file})
 	log.Fatal(server.Serve(listener))
 }

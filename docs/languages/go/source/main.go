@@ -13,6 +13,7 @@ import (
 
 	"example.com/weather/conveyor/commonpb"
 	pb "example.com/weather/conveyor/sourcepb"
+	"example.com/weather/protection"
 	"google.golang.org/grpc"
 )
 
@@ -73,7 +74,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	server := grpc.NewServer()
+	server := grpc.NewServer(protection.For(listener))
 	pb.RegisterSourceServiceServer(server, source{path: os.Args[2]})
 	log.Fatal(server.Serve(listener))
 }

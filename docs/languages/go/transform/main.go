@@ -13,6 +13,7 @@ import (
 
 	"example.com/weather/conveyor/commonpb"
 	pb "example.com/weather/conveyor/transformpb"
+	"example.com/weather/protection"
 	"google.golang.org/grpc"
 )
 
@@ -68,7 +69,7 @@ func main() {
 		log.Fatal(err)
 	}
 	// By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
-	server := grpc.NewServer(grpc.MaxRecvMsgSize(64 << 20))
+	server := grpc.NewServer(protection.For(listener), grpc.MaxRecvMsgSize(64<<20))
 	pb.RegisterTransformServiceServer(server, transform{})
 	log.Fatal(server.Serve(listener))
 }

@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result};
 
+pub mod access;
 pub mod registration;
 
 #[allow(clippy::large_enum_variant)]

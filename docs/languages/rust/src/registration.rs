@@ -8,6 +8,7 @@ use tokio_stream::{StreamExt, wrappers::IntervalStream};
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Status, transport};
 
+use crate::access::{bearer, needs_tls};
 use crate::conveyor::common::{Endpoint, ServiceIdentity};
 use crate::conveyor::registry::service_registry_client::ServiceRegistryClient;
 use crate::conveyor::registry::{HeartbeatRequest, RegisterRequest};
@@ -52,13 +53,20 @@ async fn hold_lease(
     identity: &ServiceIdentity,
     address: SocketAddr,
 ) -> Result<()> {
-    let mut registry = ServiceRegistryClient::new(router.connect().await?);
+    let bearer = needs_tls(address).then(bearer).transpose()?;
+    let with_token = move |mut request: Request<()>| {
+        if let Some(bearer) = bearer.clone() {
+            request.metadata_mut().insert("authorization", bearer);
+        }
+        Ok(request)
+    };
+    let mut registry = ServiceRegistryClient::with_interceptor(router.connect().await?, with_token);
     let request = RegisterRequest {
         identity: Some(identity.clone()),
         endpoint: Some(Endpoint {
             host: address.ip().to_string(),
             port: address.port().into(),
-            use_tls: false,
+            use_tls: needs_tls(address),
         }),
         heartbeat_interval: Some(HEARTBEAT_INTERVAL.try_into()?),
         ..Default::default()

@@ -3,6 +3,7 @@
 //!     cargo run --bin lookup 127.0.0.1:50062
 
 use tonic::{Request, Response, Status, transport::Server};
+use weather::access::protected;
 use weather::conveyor::common::Record;
 use weather::conveyor::lookup::lookup_service_server::{LookupService, LookupServiceServer};
 use weather::conveyor::lookup::{
@@ -50,7 +51,7 @@ impl LookupService for Advice {
 async fn main() -> anyhow::Result<()> {
     let address = argument(1, "the address to listen on")?.parse()?;
     let service = LookupServiceServer::new(Advice).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    Server::builder()
+    protected(Server::builder(), address)?
         .add_service(service)
         .serve(address)
         .await?;

@@ -8,6 +8,7 @@ use std::io::{self, Write};
 use serde_json::json;
 use tokio::{sync::Mutex, task::block_in_place};
 use tonic::{Request, Response, Status, transport::Server};
+use weather::access::protected;
 use weather::conveyor::sink::sink_service_server::{SinkService, SinkServiceServer};
 use weather::conveyor::sink::{
     RecordWriteResult, WriteBatchRequest, WriteBatchResponse, WriteStatus,
@@ -85,7 +86,7 @@ async fn main() -> anyhow::Result<()> {
     let address = argument(1, "the address to listen on")?.parse()?;
     let sink = JsonLines::open(&argument(2, "the file to write")?)?;
     let service = SinkServiceServer::new(sink).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    Server::builder()
+    protected(Server::builder(), address)?
         .add_service(service)
         .serve(address)
         .await?;

@@ -8,6 +8,7 @@ use std::{fs::File, mem};
 use tokio::{sync::mpsc, task::spawn_blocking};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, codegen::BoxStream, transport::Server};
+use weather::access::protected;
 use weather::argument;
 use weather::conveyor::common::{Record, RecordBatch, RecordId};
 use weather::conveyor::source::PullRequest;
@@ -85,7 +86,7 @@ async fn main() -> anyhow::Result<()> {
     let address = argument(1, "the address to listen on")?.parse()?;
     let path = argument(2, "the file to read")?;
     let service = SourceServiceServer::new(Lines { path });
-    Server::builder()
+    protected(Server::builder(), address)?
         .add_service(service)
         .serve(address)
         .await?;

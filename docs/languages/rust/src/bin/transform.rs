@@ -8,6 +8,7 @@ use serde_json::Value;
 use tonic::service::InterceptorLayer;
 use tonic::transport::{Endpoint, Server};
 use tonic::{Request, Response, Status};
+use weather::access::{needs_tls, protected, router_with_tls};
 use weather::conveyor::common::{Record, ServiceIdentity, ServiceType};
 use weather::conveyor::transform::transform_service_server::{
     TransformService, TransformServiceServer,
@@ -73,7 +74,11 @@ impl TransformService for WetDays {
 async fn main() -> anyhow::Result<()> {
     let address = argument(1, "the address to listen on")?.parse()?;
     if let Some(router) = std::env::args().nth(2) {
-        let router = Endpoint::from_shared(format!("http://{router}"))?;
+        let router = if needs_tls(address) {
+            router_with_tls(&router)?
+        } else {
+            Endpoint::from_shared(format!("http://{router}"))?
+        };
         let identity = ServiceIdentity {
             service_id: format!("wet-{address}"),
             service_type: ServiceType::Transform.into(),
@@ -83,7 +88,7 @@ async fn main() -> anyhow::Result<()> {
         tokio::spawn(stay_registered(router, identity, address));
     }
     let service = TransformServiceServer::new(WetDays).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    Server::builder()
+    protected(Server::builder(), address)?
         .layer(InterceptorLayer::new(|request| own_call(NAME, request)))
         .add_service(service)
         .serve(address)

@@ -1,9 +1,6 @@
 import com.google.protobuf.ByteString;
 import conveyor.lookup.*;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.Map;
 
 /** Finds advice for the weather of a record. Argument: 127.0.0.1:50062 */
@@ -29,8 +26,7 @@ public class Lookup extends LookupServiceGrpc.LookupServiceImplBase {
   }
 
   public static void main(String[] args) throws Exception {
-    var address = URI.create("//" + args[0]);
-    NettyServerBuilder.forAddress(new InetSocketAddress(address.getHost(), address.getPort()))
+    Access.serverAt(args[0])
         // By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
         .maxInboundMessageSize(64 << 20)
         .addService(new Lookup())

@@ -1,12 +1,9 @@
 import com.google.gson.Gson;
 import conveyor.sink.*;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
@@ -48,8 +45,7 @@ public class Sink extends SinkServiceGrpc.SinkServiceImplBase {
   }
 
   public static void main(String[] args) throws Exception {
-    var address = URI.create("//" + args[0]);
-    NettyServerBuilder.forAddress(new InetSocketAddress(address.getHost(), address.getPort()))
+    Access.serverAt(args[0])
         // By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
         .maxInboundMessageSize(64 << 20)
         .addService(new Sink(args[1]))

@@ -3,13 +3,10 @@ import conveyor.common.RecordBatch;
 import conveyor.common.RecordId;
 import conveyor.source.*;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -72,8 +69,7 @@ public class Source extends SourceServiceGrpc.SourceServiceImplBase {
   }
 
   public static void main(String[] args) throws Exception {
-    var address = URI.create("//" + args[0]);
-    NettyServerBuilder.forAddress(new InetSocketAddress(address.getHost(), address.getPort()))
+    Access.serverAt(args[0])
         .addService(new Source(Path.of(args[1])))
         .build()
         .start()

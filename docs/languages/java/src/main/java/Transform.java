@@ -2,10 +2,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import conveyor.common.Record;
 import conveyor.transform.*;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import java.net.InetSocketAddress;
-import java.net.URI;
 
 /** Keeps the wet days, and adds their temperature in Fahrenheit. Argument: 127.0.0.1:50061 */
 public class Transform extends TransformServiceGrpc.TransformServiceImplBase {
@@ -46,8 +43,7 @@ public class Transform extends TransformServiceGrpc.TransformServiceImplBase {
   }
 
   public static void main(String[] args) throws Exception {
-    var address = URI.create("//" + args[0]);
-    NettyServerBuilder.forAddress(new InetSocketAddress(address.getHost(), address.getPort()))
+    Access.serverAt(args[0])
         // By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
         .maxInboundMessageSize(64 << 20)
         .addService(new Transform())
