@@ -6,13 +6,12 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { python } from "../../fixtures/servers/grpc_python.ts";
 import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
 import { Machines, machinesMissing } from "../../fixtures/net/machines.ts";
+import { scp } from "../../fixtures/net/manual_services.ts";
 import { NumbersLoad, numbersPeer } from "../../fixtures/net/numbers_load.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 const page = "docs/tasks/access.md";
-/** The folders of the machines are beside each other, and have their addresses as names. */
-const scp = `scp() { cp "\${@:1:$#-1}" "../$(echo "\${@: -1}" | tr : /)"; }\n`;
 
 const pipeline = (source: string) =>
   `id: ${source}
