@@ -165,7 +165,7 @@ test("Services get a folder of their own, and only a release without their certi
   const waiverWith = (existing: Secrets) => {
     const { router, secrets } = render({}, existing, ["--is-upgrade"]);
     return variablesOf(router.containers[0], secrets)
-      .CONVEYOR_PLAINTEXT_SERVICES;
+      .CONVEYOR_UNENCRYPTED_SERVICES;
   };
   const { secrets, router } = render({});
   const folder = secrets["conveyor-service-access"]!.data;

@@ -41,9 +41,9 @@ export const accessSettings: readonly Setting[] = [
     help: "disabled serves other machines without TLS",
   },
   {
-    key: "access.plaintext_services",
-    flag: "plaintext-services",
-    option: "access.plaintextServices",
+    key: "access.unencrypted_services",
+    flag: "unencrypted-services",
+    option: "access.unencryptedServices",
     rule: { kind: "choice", choices: ["refused", "allowed"] },
     help:
       "whether a process with TLS calls services beyond loopback that have none (default: refused)",
@@ -84,7 +84,8 @@ export async function accessOf(
     nodeToken: (await text("access.node_token_file"))?.trim(),
     tokensDisabled: isDisabled("access.tokens"),
     tlsDisabled: isDisabled("access.tls"),
-    plaintextServices: config.text("access.plaintext_services") === "allowed" ||
+    unencryptedServices:
+      config.text("access.unencrypted_services") === "allowed" ||
       undefined,
   });
 }

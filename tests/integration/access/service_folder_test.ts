@@ -172,7 +172,7 @@ test("a router with TLS refuses a service and a sidecar in plain text", async ()
     Error,
     "access/services",
   );
-  assertStringIncludes(message, "CONVEYOR_PLAINTEXT_SERVICES=allowed");
+  assertStringIncludes(message, "CONVEYOR_UNENCRYPTED_SERVICES=allowed");
   await using sidecars = await CoordinatorClient.connect(
     router.url,
     asOperator(),
@@ -195,12 +195,12 @@ test("a router with TLS refuses a service and a sidecar in plain text", async ()
       settings: settingsOf("sidecars", access),
     });
   assertThrows(sidecar, Error, "needs TLS");
-  sidecar({ plaintextServices: true });
+  sidecar({ unencryptedServices: true });
 });
 
 test("without the waiver, the records of a stored registration wait until its service has TLS", async () => {
   await using stack = new AsyncDisposableStack();
-  const waived = stack.use(await startRouter({ plaintextServices: true }));
+  const waived = stack.use(await startRouter({ unencryptedServices: true }));
   const inPlain: string[] = [], inTls: string[] = [];
   const plain = stack.use(
     await startSink(waived.url, inPlain, { useTls: false }),

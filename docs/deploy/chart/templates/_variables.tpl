@@ -57,7 +57,7 @@
   {{- $_ := set $env "CONVEYOR_ROUTER" "https://127.0.0.1:50051" }}
 {{- end }}
 {{- if and (eq $tls "generated") (include "conveyor.lacksServiceCertificate" .root) }}
-  {{- $_ := set $env "CONVEYOR_PLAINTEXT_SERVICES" "allowed" }}
+  {{- $_ := set $env "CONVEYOR_UNENCRYPTED_SERVICES" "allowed" }}
 {{- end }}
 {{- if eq $tls "secret" }}
   {{- $_ := set $env "CONVEYOR_TLS_SERVER_NAME" (print "$(POD_NAME)." $domain) }}

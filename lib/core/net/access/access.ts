@@ -39,7 +39,7 @@ export interface AccessOptions {
   /** True to serve other machines without TLS: for a closed network or a mesh. @default false */
   readonly tlsDisabled?: boolean;
   /** True to call services and sidecars beyond loopback without TLS, although this process has TLS. @default false */
-  readonly plaintextServices?: boolean;
+  readonly unencryptedServices?: boolean;
 }
 
 export const accessNames: readonly string[] = optionNames<AccessOptions>({
@@ -49,7 +49,7 @@ export const accessNames: readonly string[] = optionNames<AccessOptions>({
   nodeToken: true,
   tokensDisabled: true,
   tlsDisabled: true,
-  plaintextServices: true,
+  unencryptedServices: true,
 });
 
 /** The credentials of a caller. */

@@ -21,7 +21,7 @@ export interface ProtectingSettings {
     readonly tokens?: unknown;
     readonly tokensDisabled?: boolean;
     readonly tlsDisabled?: boolean;
-    readonly plaintextServices?: boolean;
+    readonly unencryptedServices?: boolean;
   };
 }
 

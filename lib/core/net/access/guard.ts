@@ -95,7 +95,11 @@ export class Guard {
     waiverOption("tlsDisabled", access, { "tls.cert": grpc.tls });
     if (access?.nodeToken !== undefined) this.#setNodeToken(access.nodeToken);
     this.protection = protectionOf({ grpc, ...access && { access } });
-    booleanOption("access.plaintextServices", access?.plaintextServices, false);
+    booleanOption(
+      "access.unencryptedServices",
+      access?.unencryptedServices,
+      false,
+    );
     this.plaintextRule = plaintextRuleOf({ grpc, ...access && { access } });
     this.#grpc = grpc;
     this.#dialTls = dialTls;

@@ -17,7 +17,7 @@ const folders = { service: "services", sidecar: "sidecars" } as const;
 export function plaintextRuleOf(
   { grpc, access }: ProtectingSettings,
 ): PlaintextRule {
-  const isWaived = grpc?.tls === undefined || access?.plaintextServices;
+  const isWaived = grpc?.tls === undefined || access?.unencryptedServices;
   return isWaived ? allowsPlaintext : plaintextFault;
 }
 
@@ -29,7 +29,7 @@ function plaintextFault(
   return `${quote(url)} is beyond loopback, which needs TLS. ` +
     `Copy access/${folders[callee]} to the ${callee} as ./access. ` +
     '"conveyor access renew" writes that folder. In a closed network, ' +
-    "give routers and sidecars CONVEYOR_PLAINTEXT_SERVICES=allowed instead";
+    "give routers and sidecars CONVEYOR_UNENCRYPTED_SERVICES=allowed instead";
 }
 
 /** Throws FailedPrecondition if the rule has found a fault. */

@@ -50,6 +50,7 @@ Deno.test("no grant covers the secrets of an access folder, also if the router w
     "ca-key.pem",
     "routers",
     "sidecars",
+    "services",
     "operator",
   ];
   assertEquals(paths, names.map((name) => join("a", name)));

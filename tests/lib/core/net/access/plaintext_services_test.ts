@@ -18,6 +18,6 @@ function refusedBy(settings: object): string[] {
 Deno.test("only a process with TLS and without the waiver refuses plain text, and only beyond loopback", () => {
   const grpc = { tls: {} };
   assertEquals(refusedBy({ grpc }), plain);
-  assertEquals(refusedBy({ grpc, access: { plaintextServices: true } }), []);
+  assertEquals(refusedBy({ grpc, access: { unencryptedServices: true } }), []);
   assertEquals(refusedBy({}), []);
 });
