@@ -61,6 +61,7 @@ export const tasks: Readonly<Record<string, Task>> = {
   },
   kills: {
     programs: {
+      advice: run("tests/integration/advice/main.ts"),
       backlog: run("tests/integration/disk/backlog.ts"),
       buffer: run("tests/integration/buffer/kills.ts"),
       connectors: run("tests/integration/pipelines/kafka_postgres_kills.ts"),

@@ -36,7 +36,7 @@ Deno.test("a task lists its names if the name is unknown or missing", async () =
     assertEquals(code, 64);
     assertStringIncludes(
       text,
-      "The names are: backlog, buffer, connectors, control,",
+      "The names are: advice, backlog, buffer, connectors, control,",
     );
   }
 });
