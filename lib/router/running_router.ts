@@ -59,6 +59,10 @@ import { followRenames } from "./follow_renames.ts";
 const leaderlessTimeoutsMax = 2;
 /** Pause after which a stopping router asks its new clients to connect elsewhere. */
 const dismissAgainMs = 250;
+/** Longest time for the open calls after the drain timeout. Then their records are repeated. */
+const lastCallsMsMax = 10_000;
+/** Time for the last offsets after the drain timeout. Then their records are repeated. */
+const lastCommitMs = 1_000;
 
 /** A running router. */
 export class RunningRouter {
@@ -145,6 +149,13 @@ export class RunningRouter {
       Promise.all([flow.drain(), left]),
     );
     if (drained !== undefined) return;
+    // The records of a call that is cut off would be repeated.
+    const callsMs = Math.min(this.#options.drainTimeoutMs / 2, lastCallsMsMax);
+    await inTime(callsMs, flow.halt());
+    await Promise.all([
+      pulls.storeTrails(),
+      inTime(lastCommitMs, Promise.all([pulls.acksSent(), flow.commitAll()])),
+    ]);
     log.warn("Drain timeout reached: stopping with unsettled records", {
       records: flow.inFlight.records,
       // Unsettled records were not acked, so their sources send them again.

@@ -4,6 +4,7 @@ import type { Mutant } from "./mutant.ts";
 const job = "integration/pipelines/waiting_records";
 const atPause = { job, filter: "a pause" };
 const atEdit = { job, filter: "records wait for one sink" };
+const atStop = { job: "integration/pipelines/clean_stops", filter: "beside" };
 
 export const pullMutants: readonly Mutant[] = [{
   name: "pulls: a pause ends the read",
@@ -44,5 +45,46 @@ export const pullMutants: readonly Mutant[] = [{
     file: "lib/router/problems/waiting_sources.ts",
     from: "isShownWithCause: true",
     to: "isShownWithCause: false",
+  }],
+}, {
+  name: "pulls: a clean stop forgets what has passed a waiting record",
+  ...atStop,
+  edits: [{
+    file: "lib/router/running_router.ts",
+    from: "pulls.storeTrails(),",
+    to: "",
+  }],
+}, {
+  name: "pulls: a clean stop cuts off the open calls",
+  ...atStop,
+  filter: "open call",
+  edits: [{
+    file: "lib/router/running_router.ts",
+    from: "inTime(callsMs, flow.halt())",
+    to: "callsMs",
+  }],
+}, {
+  name: "pulls: a read skips other records at the same places",
+  ...atStop,
+  edits: [{
+    file: "lib/core/flow/acks/read_trail.ts",
+    from: "print !== left.prints[from + at]",
+    to: "left.prints[from + at] === undefined",
+  }],
+}, {
+  name: "pulls: a read skips records after a reset",
+  ...atStop,
+  edits: [{
+    file: "lib/core/pull/stored_trail.ts",
+    from: "`${reset} ${read}`",
+    to: "read",
+  }],
+}, {
+  name: "pulls: a planned move forgets what a sink has",
+  job: "integration/pipelines/clean_moves",
+  edits: [{
+    file: "lib/core/pull/ownership.ts",
+    from: "await pull.storeTrail()",
+    to: "void pull",
   }],
 }];

@@ -126,6 +126,8 @@ export interface ReplayHistory {
 export interface FlowContext {
   /** True once the flow accepts no more records. */
   isDraining: boolean;
+  /** True once no stage may start a call. */
+  isHalted?: boolean;
   readonly ports: FlowPorts;
   readonly options: ResolvedFlowOptions;
   readonly budget: Budget;

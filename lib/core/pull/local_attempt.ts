@@ -13,6 +13,7 @@ import {
 import type { BudgetLimits } from "../flow/acks/budget.ts";
 import { largestRecordOf } from "../flow/admission/large_batches.ts";
 import type { InboundBatch, Repair } from "../flow/acks/inbound_batch.ts";
+import type { Fence } from "../flow/acks/fence.ts";
 import { rejectionMessage } from "../flow/acks/rejection.ts";
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
@@ -28,6 +29,7 @@ import type {
   SentBatch,
 } from "./local_source.ts";
 import { freshPosition, type PullSignals } from "./pull_attempt.ts";
+import type { StoredTrail } from "./stored_trail.ts";
 import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
 
 /** A message with a block is up to this many times as large as one with records, if the window has room for `windowBlocksMin`. */
@@ -46,6 +48,8 @@ export interface LocalPull {
   readonly until?: ReadRequest["until"];
   readonly from?: ReadRequest["from"];
   readonly repair?: Repair;
+  /** Makes the trail of an attempt. Absent if no later read skips its records. */
+  readonly newTrail?: (fence: Fence) => StoredTrail;
 }
 
 export class LocalAttempt implements Attempt, SourceListener {
@@ -54,6 +58,7 @@ export class LocalAttempt implements Attempt, SourceListener {
   /** True when all records of a read with `until` are in the flow. */
   hasReachedEnd = false;
   rewound: SentBatch["rewound"];
+  readonly trail: StoredTrail | undefined;
   readonly #target: PullTarget;
   readonly #local: LocalPull;
   readonly #intake: PullPorts["intake"];
@@ -89,12 +94,15 @@ export class LocalAttempt implements Attempt, SourceListener {
         return windowBytes();
       },
     };
+    const fence = target.ownership?.fence;
+    this.trail = fence && local.newTrail?.(fence);
     this.#session = intake.openSource(this, {
       pulled: {
         sourceId,
         batchRecords: 1,
         window,
-        fence: target.ownership?.fence,
+        fence,
+        trail: this.trail?.trail,
         repair: local.repair,
       },
     });
@@ -138,6 +146,7 @@ export class LocalAttempt implements Attempt, SourceListener {
   }
 
   rewind(): void {
+    this.trail?.rewound();
     if (this.hasRecords && this.#read?.rewind) this.#read.rewind();
     else this.#stop();
   }
@@ -181,6 +190,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#session.expect(count, length);
     while (this.#lacksRoom) await this.#woken();
     if (signal.aborted) return;
+    this.trail?.outdate();
     if (batch.hasNext) this.#session.holdCalls();
     try {
       // With the whole buffer, the flow can free the memory at once.
@@ -243,6 +253,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { source: { messageBytesMax }, bounds, offset, until, from } =
       this.#local;
     const next = (await offset(signal) ?? -1n) + 1n;
+    this.trail?.load();
     const heldBytesMax = largestRecordOf(bounds, sourceId);
     return {
       sourceId,

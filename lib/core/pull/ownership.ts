@@ -51,7 +51,7 @@ export interface OwnershipParts extends InDoubtWritesParts, RepairsParts {
 
 type Pull = Pick<
   SourcePull,
-  "ended" | "isEnding" | "isPaused" | "drain" | "close"
+  "ended" | "isEnding" | "isPaused" | "drain" | "close" | "storeTrail"
 >;
 
 export class Ownership {
@@ -69,6 +69,8 @@ export class Ownership {
   readonly #ended = Promise.withResolvers<boolean>();
   #state: OwnershipState;
   #earlier: Ownership | undefined;
+  /** The pulls whose records are withdrawn. */
+  #closedPulls: readonly Pull[] = [];
   #isWriting = false;
   #isRereading = false;
   #hasRead = false;
@@ -208,6 +210,7 @@ export class Ownership {
     } else if (phase === "withdrawing") {
       fence.close();
       this.#repairs.close();
+      this.#closedPulls = [...this.#pulls];
       for (const pull of this.#pulls) void pull.close();
       changed(this.assignment.sourceId);
       if (fence.records === 0 || stopping.aborted) return;
@@ -259,6 +262,9 @@ export class Ownership {
   }
 
   async #release(): Promise<boolean> {
+    if (!this.#parts.stopping.aborted) {
+      for (const pull of this.#closedPulls) await pull.storeTrail();
+    }
     const isDone = await this.#update((record) => this.doubts.released(record));
     return this.#isReleased = isDone;
   }

@@ -43,6 +43,8 @@ interface Chunk {
 
 /** The acks of one pull. */
 export class PullAcks {
+  /** Resolves when the acks so far are sent, or have failed. */
+  sent: Promise<void> = Promise.resolve();
   readonly #parts: PullAcksParts;
   readonly #head: Uint8Array;
   readonly #policy = resolveRetryPolicy();
@@ -73,7 +75,7 @@ export class PullAcks {
     writeRecordAcks(writer, acksTag, intake);
     this.#chunks.push({ bytes: writer.finish(), records });
     this.#waiting += records;
-    if (!this.#sending) void this.#send();
+    if (!this.#sending) this.sent = this.#send();
   }
 
   /** Stops sending. Idempotent. */

@@ -117,6 +117,10 @@ export class PullAttempt implements Attempt, SourceListener {
     return this.#session.inFlight > 0;
   }
 
+  get acksSent(): Promise<void> {
+    return this.#acks.sent;
+  }
+
   get isPaused(): boolean {
     return this.hasRecords && this.#session.hasPipeline === false;
   }

@@ -22,6 +22,7 @@ import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
 import type { PartitionCommit } from "../flow/ports.ts";
 import { pullBeginMs } from "../limits.ts";
 import { localPull, reread } from "./local_pulls.ts";
+import type { LocalPull } from "./local_attempt.ts";
 import type { LocalSource } from "./local_source.ts";
 import { RunningPulls, type WantedPulls } from "./running_pulls.ts";
 import { leaseMetrics, pullMetrics } from "./pull_metrics.ts";
@@ -33,6 +34,7 @@ import {
   registeredPull,
 } from "./service_pulls.ts";
 import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
+import { StoredTrail, type TrailParts } from "./stored_trail.ts";
 import type { Reread } from "./repairs.ts";
 import type { Assignment } from "./stored_assignment.ts";
 import type { OwnershipParts } from "./ownership.ts";
@@ -61,6 +63,8 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
     & OwnershipParts["intake"]
     & Pick<OwnershipParts, "repairer">;
   readonly lateWrites: LateWrites;
+  /** Absent if no read skips what the last one has passed. */
+  readonly markOf?: TrailParts["markOf"];
   readonly clock: Clock;
   /** Limits of the node. */
   readonly flow: FlowOptions;
@@ -202,6 +206,16 @@ export class PullSupervisor {
     this.#leaving = true;
     this.#cancelLook?.();
     return this.#pulls.endAll();
+  }
+
+  /** For a `leave` that takes too long, after the last call to a stage. Never rejects. */
+  async storeTrails(): Promise<void> {
+    await Promise.all(this.#pulls.ending.map((pull) => pull.storeTrail()));
+  }
+
+  /** Resolves when the services have the acks so far of the pulls that `leave` has ended. */
+  async acksSent(): Promise<void> {
+    await Promise.all(this.#pulls.ending.map(({ acksSent }) => acksSent));
   }
 
   /** Stops at once, and lets other nodes take over. Idempotent. */
@@ -358,7 +372,18 @@ export class PullSupervisor {
     lease: Lease | undefined,
   ): SourcePull {
     const { sourceId, url } = source;
-    const local = localPull(this.#parts, source, partition);
+    const { replicated, markOf } = this.#parts;
+    const local: LocalPull = {
+      ...localPull(this.#parts, source, partition),
+      ...markOf && {
+        newTrail: (fence) =>
+          new StoredTrail(
+            { replicated, markOf },
+            { sourceId, partition },
+            fence,
+          ),
+      },
+    };
     const pull = this.#begin(
       {
         sourceId,

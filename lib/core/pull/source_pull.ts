@@ -28,6 +28,7 @@ import {
   type PullSession,
 } from "./pull_attempt.ts";
 import type { PullProgress } from "./pull_progress.ts";
+import type { StoredTrail } from "./stored_trail.ts";
 import { followWatermarks } from "./pull_watermarks.ts";
 
 /** The source to pull from, and the options of the pull. */
@@ -81,6 +82,9 @@ export interface Attempt {
   readonly hasLasted?: boolean;
   /** True if a proxy ended a stream that worked. */
   readonly wasReset?: boolean;
+  readonly trail?: Pick<StoredTrail, "store"> | undefined;
+  /** Resolves when a service has the acks so far, or refuses them. */
+  readonly acksSent?: Promise<void>;
   /** Resolves when the stream has ended and all its records are acked. Rejects with the error that broke it. */
   run(): Promise<void>;
   /** Carries out the stored requests to rewind. */
@@ -141,6 +145,8 @@ export class SourcePull {
   /** The error of the last attempt. Undefined if it succeeded. */
   #trouble: ConveyorError | undefined;
   #failures = 0;
+  /** Of the latest attempt. */
+  #trail: Attempt["trail"];
   #earlier: readonly SourcePull[];
 
   /** Starts the pull when the `earlier` ones have ended. */
@@ -179,6 +185,11 @@ export class SourcePull {
     return this.#current?.isPaused ?? false;
   }
 
+  /** As in `Attempt`. */
+  get acksSent(): Attempt["acksSent"] {
+    return this.#current?.acksSent;
+  }
+
   /** True while the pull cannot start, because an earlier one has records in flight. */
   get isHeld(): boolean {
     return this.#earlier.some(({ hasRecords }) => hasRecords);
@@ -199,6 +210,11 @@ export class SourcePull {
   setWanted(isWanted: boolean): void {
     this.#isWanted = isWanted;
     if (isWanted) this.#current?.readable();
+  }
+
+  /** Lets the next read skip what the records beyond the cursor have passed so far. Never rejects. */
+  async storeTrail(): Promise<void> {
+    await this.#trail?.store();
   }
 
   /** Stops reading. Resolves when all records that were read are settled and acked. Idempotent. */
@@ -253,6 +269,7 @@ export class SourcePull {
       this.#current = target.local
         ? new LocalAttempt(target, target.local, this.#ports.intake, signals)
         : new PullAttempt(target, this.#ports, signals);
+      this.#trail = this.#current.trail;
       await this.#current.run();
       this.#trouble = undefined;
     } catch (thrown) {
@@ -261,7 +278,9 @@ export class SourcePull {
     }
     const attempt = this.#current;
     this.#current = undefined;
+    const hasRecords = attempt?.hasRecords;
     attempt?.close();
+    if (!hasRecords) await this.storeTrail();
     return Boolean(attempt?.settled || attempt?.wasReset);
   }
 

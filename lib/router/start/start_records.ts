@@ -21,6 +21,7 @@ import { logBounds } from "../../core/flow/bounds_log.ts";
 import { flowMetrics } from "../../core/flow/front/flow_metrics.ts";
 import { Flow } from "../../core/flow/front/flow.ts";
 import { serviceConnectTimeoutMs } from "../../core/limits.ts";
+import { cursorMark } from "../hosting/stages/start_cursors.ts";
 import type { LocalSource } from "../../core/pull/local_source.ts";
 import type { PullProgress } from "../../core/pull/pull_progress.ts";
 import { replicatedProgress } from "../../core/pull/replicated_progress.ts";
@@ -187,6 +188,7 @@ export async function startRecords(
         flow,
         onLateWrite: options.onLateWrite,
       }),
+      markOf: (assignment) => cursorMark(state, assignment),
       localSources: () => targets.hosted.sources(),
       addressedSources: () => targets.addressed.list(),
       mayPull: (sourceId) => placement?.places.mayPull(sourceId) ?? true,

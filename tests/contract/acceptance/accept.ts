@@ -7,6 +7,7 @@ import type { Role } from "../../../lib/connectors/shared/contract/contract.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { assertBacklogOnce } from "./backlog.ts";
 import { changeSituations, DirectMirror } from "./change_situations.ts";
 import { createSituations } from "./create_situations.ts";
 import { faultSituations } from "./fault_situations.ts";
@@ -84,9 +85,12 @@ function* stepsOf<Server>(
       return origin;
     });
   yield* steps("source", source, sourceSituations, atSource);
-  // It waits for seconds, so it runs only on request.
+  // These wait for seconds, so they run only on request.
   if (Deno.args.includes("reread")) {
     yield* steps("source", source, { reread: assertReread }, atSource);
+  }
+  if (Deno.args.includes("backlog")) {
+    yield* steps("source", source, { backlog: assertBacklogOnce }, atSource);
   }
   const opened = <Place>(
     role: Role,

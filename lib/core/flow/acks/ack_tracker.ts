@@ -16,6 +16,7 @@ import {
   Outcome,
 } from "./inbound_batch.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
+import type { Passage } from "./passage.ts";
 import { type Giver, Receipts } from "./receipts.ts";
 import { Rejection } from "./rejection.ts";
 import { WatchedRecords, type Watcher } from "./watched_records.ts";
@@ -54,6 +55,8 @@ export class AckTracker implements EntryOwner {
   repairs = 0;
   /** Number of open batches that are `rewound`. */
   rewinds = 0;
+  /** Number of open batches with `passages`. */
+  passed = 0;
   readonly watched: WatchedRecords = new WatchedRecords();
   readonly receipts: Receipts = new Receipts();
   readonly #budget: Budget;
@@ -111,6 +114,7 @@ export class AckTracker implements EntryOwner {
     if (batch.sender.fence) this.#fenced++;
     if (batch.sender.repair) this.repairs++;
     if (batch.rewound) this.rewinds++;
+    if (batch.passages) this.passed++;
   }
 
   /** The slot that `take` or `join` uses next. */
@@ -158,6 +162,11 @@ export class AckTracker implements EntryOwner {
 
   rewoundOf(slot: number): InboundBatch["rewound"] {
     return this.#batches[this.#batchOf[slot]!]!.rewound;
+  }
+
+  passageOf(slot: number): Passage | undefined {
+    return this.#batches[this.#batchOf[slot]!]!.passages
+      ?.[this.#placeOf[slot]!];
   }
 
   senderOf(slot: number): BatchSender {
@@ -225,7 +234,9 @@ export class AckTracker implements EntryOwner {
     let write: ReturnType<Receipts["writerOf"]> | undefined;
     for (let n = 0, last = -1; n < positions.length; n++) {
       const position = positions[n]!, slot = slots[position]!;
-      if (this.#branches[slot] === 1) continue;
+      // A withdrawn record gets no ack, so only a receipt tells of its last branch.
+      const isLast = this.#branches[slot] === 1;
+      if (isLast && !(this.#marks[slot]! & removedMark)) continue;
       if (this.#batchOf[slot] !== last) {
         last = this.#batchOf[slot]!;
         write = this.receipts.writerOf(this.#batches[last]!, giver);
@@ -367,6 +378,7 @@ export class AckTracker implements EntryOwner {
       if (batch.sender.fence) this.#fenced--;
       if (batch.sender.repair) this.repairs--;
       if (batch.rewound) this.rewinds--;
+      if (batch.passages) this.passed--;
       this.#freeNumbers.push(batch.number);
       this.receipts.forget(batch);
       batch.close();

@@ -14,6 +14,7 @@ import type { Fence } from "./fence.ts";
 import { contentChecksum, noChecksum } from "../../../base/content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
 import { RecordBuffer } from "../record_buffer.ts";
+import type { Passage } from "./passage.ts";
 import { Rejection } from "./rejection.ts";
 
 /** The outcome of a record, with the numbers of AckStatus. */
@@ -88,7 +89,7 @@ export interface FreshRanges {
 
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries` and `rewound`. */
+/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `rewound` and `passages`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -117,6 +118,8 @@ export class InboundBatch {
   /** Defined if a caller can send the records again under other numbers. */
   retries: RetriedRecords | undefined;
   rewound: Rewound | undefined;
+  /** By place: what the records had behind them in the last read of their source. */
+  passages: readonly (Passage | undefined)[] | undefined;
   readonly #memory: BatchMemory;
   readonly #lineage: number | Float64Array;
   /** The account of the bytes, if records were accepted. */

@@ -27,6 +27,8 @@ class Book {
   readonly rows: number[] = [];
   /** The number of receipts beyond the first of a split record. */
   further = 0;
+  /** True if a receipt had no room. */
+  isPartial = false;
   /** Made when a record that has started again needs it. */
   index: Set<string> | undefined;
 }
@@ -51,7 +53,10 @@ export class Receipts {
     book.index = undefined;
     return (place, part, lineage) => {
       if (part !== 0 && rows[rows.length - rowLength] === place) {
-        if (this.#furtherCount >= partReceiptsMax) return;
+        if (this.#furtherCount >= partReceiptsMax) {
+          book.isPartial = true;
+          return;
+        }
         this.#furtherCount++;
         book.further++;
       }
@@ -69,6 +74,21 @@ export class Receipts {
       }
     }
     return givers;
+  }
+
+  /** Calls `each` for all receipts of the batch. Returns false if some had no room. */
+  forEach(
+    batch: InboundBatch,
+    each: (giver: Giver, place: number, marks: Marks) => void,
+  ): boolean {
+    let isWhole = true;
+    for (const [giver, { rows, isPartial }] of this.#books.get(batch) ?? []) {
+      isWhole &&= !isPartial;
+      for (let at = 0; at < rows.length; at += rowLength) {
+        each(giver, rows[at]!, { part: rows[at + 1]!, lineage: rows[at + 2]! });
+      }
+    }
+    return isWhole;
   }
 
   /** True if the stage has given a receipt for a record with this mark. */

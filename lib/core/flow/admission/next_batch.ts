@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides whether the next batch of a stream has room, before the router reads it. */
 import type { Budget, SourceAccount } from "../acks/budget.ts";
-import type { PulledSource } from "./source_session.ts";
+import type { PulledSource } from "./pulled_source.ts";
 
 export class NextBatch {
   readonly #budget: Budget;

@@ -8,6 +8,7 @@ import {
   type Repair,
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel, SourceAccount } from "../acks/budget.ts";
+import type { PulledSource } from "./pulled_source.ts";
 import type { Fence } from "../acks/fence.ts";
 import type {
   ProducerTraits,
@@ -50,20 +51,6 @@ const refusedBatchesMax = 40;
  * pod's source do not look like a producer that has taken its place.
  */
 const passedPullMs = 10_000;
-
-/** A source that the router pulls from. It needs no credit. */
-export interface PulledSource {
-  readonly sourceId: string;
-  /** Largest expected batch, in records. */
-  readonly batchRecords: number;
-  /** The limit for the records in flight of all streams of the source together. */
-  readonly window?: { readonly records: number; readonly bytes: number };
-  /** The limit for the records in flight of this stream, which the source keeps itself. */
-  readonly inFlightMax?: number;
-  /** Defined if another router can take the source over. */
-  readonly fence?: Fence | undefined;
-  readonly repair?: Repair | undefined;
-}
 
 /** Options of a source's stream. */
 export interface SourceOpening {
@@ -110,6 +97,7 @@ export class SourceSession implements BatchSender {
   readonly #needsCredit: boolean;
   readonly #host: SessionHost;
   readonly #listener: SourceListener;
+  readonly #trail: PulledSource["trail"];
   readonly #pulledFrom: string | undefined;
   readonly #credit: StreamCredit;
   readonly #batches: WaitingBatches;
@@ -157,6 +145,7 @@ export class SourceSession implements BatchSender {
     this.#next = new NextBatch(host.context.budget, pulled);
     this.fence = pulled?.fence;
     this.repair = pulled?.repair;
+    this.#trail = pulled?.trail;
     if (pulled) {
       this.#source = host.sources.get(pulled.sourceId, host.pipelineId);
     }
@@ -319,6 +308,10 @@ export class SourceSession implements BatchSender {
     batch.rewound = this.#listener.rewound;
     if (isPushed && !replays) batch.checksums = "computed";
     this.#hasOffsets ||= isPushed && leavesPartition(view.ids, freshPartition);
+    if (this.#trail && this.#source) {
+      const entries = pipelines.entriesFor(this.#source);
+      this.#trail.taken(batch, context.tracker.receipts, entries);
+    }
     context.tracker.register(batch);
     if (this.fence) this.fence.records += batch.count;
     const slots = new Uint32Array(batch.count);
@@ -388,7 +381,9 @@ export class SourceSession implements BatchSender {
     this.fence?.recordsEnded(batch.freshCount);
     this.#host.context.tracer?.acked(batch);
     const areRefused = this.#count(batch);
-    if (this.closed || this.fence?.isClosed) return;
+    const isReported = !this.closed && !this.fence?.isClosed;
+    this.#trail?.acked(batch, isReported);
+    if (!isReported) return;
     const isHeld = !areRefused || this.#order !== undefined ||
       this.#pulledFrom !== undefined ||
       this.#host.sources.areHeld(batch.ids, this.#host.pipelineId);

@@ -430,6 +430,9 @@ export class Flow implements AsyncDisposable {
     await this.#committer.flush();
   }
 
+  /** For a `drain` that takes too long. Starts no further call, and resolves when the open ones have ended. */
+  readonly halt = (): Promise<void> => this.#pipelines.halt();
+
   /** Stops at once. Records in flight have no ack. Idempotent. */
   close(): Promise<void> {
     if (this.#closed) return Promise.resolve();

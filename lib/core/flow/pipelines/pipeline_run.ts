@@ -4,6 +4,7 @@
  */
 import { firstPositions } from "../calls/lane_batch.ts";
 import { recordsMove } from "../failure.ts";
+import { forEach } from "./each_record.ts";
 import { takenBy } from "./repair_routes.ts";
 import { Skips } from "./skips.ts";
 import { takesSource } from "./takes_source.ts";
@@ -19,6 +20,7 @@ import { StageRun } from "../stages/stage_run.ts";
 import type { PipelineScope } from "../stages/stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../traces/sighting.ts";
+import { skipsStage } from "../acks/passage.ts";
 import { leadsAstray } from "../stages/chosen_sinks.ts";
 
 /** Longest linger of a pipeline during a replay, which has too few records in flight to fill the largest batches. */
@@ -50,7 +52,7 @@ export class PipelineRun implements PipelineScope {
   #hasSettled = false;
   #isOpen = false;
   #held: Held[] = [];
-  isPaused = false;
+  isPaused: boolean;
   #onIdle: (() => void) | undefined;
   readonly #onEmpty: (() => void)[] = [];
   #isEnding = false;
@@ -65,6 +67,7 @@ export class PipelineRun implements PipelineScope {
   ) {
     this.context = context;
     this.pipeline = pipeline;
+    this.isPaused = context.isHalted === true;
     this.hasLinger = pipeline.stages.some(({ batch }) => batch.lingerMs > 0);
     this.firstOrder = context.tracker.nextOrder;
     this.skips = new Skips(context.tracker);
@@ -199,9 +202,16 @@ export class PipelineRun implements PipelineScope {
   }
 
   /** Sends records to the stages behind a source stage, before all records that wait. */
-  begin(stage: number, buffer: RecordBuffer, records: Records): void {
+  begin(stage: number, buffer: RecordBuffer, all: Records): void {
+    const { tracker } = this.context;
+    this.#branches += buffer.countOf(all);
+    const wasSettled = (i: number) =>
+      tracker.passageOf(buffer.slots[i]!) === "settled";
+    const records = tracker.passed > 0
+      ? this.#without(buffer, all, wasSettled)
+      : all;
     const count = buffer.countOf(records);
-    this.#branches += count;
+    if (count === 0) return;
     const { counters, deadLetters, settings } = this.stages[stage]!;
     counters.processed += count;
     const { messageBytesMax } = this.context.ports;
@@ -284,6 +294,17 @@ export class PipelineRun implements PipelineScope {
           (i) =>
             this.skips.skipsEdge(buffer, i, from.settings.id, next.settings),
         );
+      }
+      if (this.context.tracker.passed > 0) {
+        const { tracker } = this.context;
+        const hasIt = (i: number) =>
+          skipsStage(
+            tracker.passageOf(buffer.slots[i]!),
+            next.giver,
+            buffer,
+            i,
+          );
+        sent = this.#without(buffer, sent, hasIt);
       }
       if (this.context.tracker.repairs > 0) sent = takenBy(next, buffer, sent);
       counters.countSent(next.settings.id, buffer.countOf(sent));
@@ -461,17 +482,5 @@ export class PipelineRun implements PipelineScope {
     forEach(buffer, unrouted, (i) => this.addBranches(slots[i]!, 1));
     unreadable?.forEach((i) => this.addBranches(slots[i]!, 1));
     forEach(buffer, records, (i) => this.addBranches(slots[i]!, -1));
-  }
-}
-
-function forEach(
-  buffer: RecordBuffer,
-  records: Records,
-  each: (index: number) => void,
-): void {
-  if (records === "all") {
-    for (let i = 0; i < buffer.view.count; i++) each(i);
-  } else {
-    for (let n = 0; n < records.length; n++) each(records[n]!);
   }
 }

@@ -265,6 +265,19 @@ export class Pipelines {
     );
   }
 
+  /** No stage starts another call. Resolves when the open calls have ended. */
+  async halt(): Promise<void> {
+    this.#context.isHalted = true;
+    await Promise.all(
+      [...this.#all()].map((run) =>
+        new Promise<void>((idle) => {
+          run.pause(idle);
+          if (run.isIdle) idle();
+        })
+      ),
+    );
+  }
+
   /** Stops at once. The records get no outcome. */
   close(): void {
     for (const run of this.#all()) run.close();

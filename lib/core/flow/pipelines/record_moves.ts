@@ -46,6 +46,7 @@ export class RecordMoves implements VersionScope {
 
   moveIfStuck(pipelineId: string): void {
     if (!this.#versions.get(pipelineId)?.replaced.length) return;
+    if (this.#context.isHalted) return;
     const group = this.#groupOf(pipelineId);
     const replaced = group.flatMap(({ replaced }) => replaced);
     const isHeld = this.openCommands + this.holds > 0;

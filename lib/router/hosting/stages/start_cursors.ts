@@ -18,6 +18,8 @@ import {
   type SavedCursor,
 } from "../../../sdk/cursors/cursor_store.ts";
 import type { State } from "../../../core/cluster/state/state.ts";
+import type { Assignment } from "../../../core/pull/stored_assignment.ts";
+import type { CursorMark } from "../../../core/pull/stored_trail.ts";
 import { rewindRequests, withRewinds } from "./rewind_requests.ts";
 import type { Progress } from "../../../sdk/cursors/rewind.ts";
 
@@ -55,6 +57,17 @@ export function presentCursor(
   return saved?.epoch === epoch && saved.cursor
     ? { ...saved, cursor: saved.cursor }
     : undefined;
+}
+
+export function cursorMark(
+  state: CursorState,
+  { sourceId, partition }: Assignment,
+): CursorMark {
+  const saved = storedCursor(state, sourceId, partition);
+  const { epoch = 0 } = state.position(sourceId, partition) ?? {};
+  const requests = rewindRequests(state, sourceId);
+  const reset = `${epoch} ${requests.at(-1)?.id ?? 0}`;
+  return { reset, read: `${saved?.reserved}` };
 }
 
 /** The saved cursor of a partition, or the start of its epoch if no read has saved one since. */

@@ -1,0 +1,121 @@
+/**
+ * Hands the trail of a read to the next read of its partition, on any router. It is a checkpoint beside the cursor,
+ * which a read can ignore at the price of repeats. It counts for one read only, and not after a reset.
+ */
+import { messageOf } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { withTimeout } from "../../base/pause.ts";
+import type { ReplicatedState } from "../cluster/consensus/replicated_state.ts";
+import type { Fence } from "../flow/acks/fence.ts";
+import { ReadTrail } from "../flow/acks/read_trail.ts";
+import { decodePassed, encodePassed } from "./passed_form.ts";
+import type { Assignment } from "./stored_assignment.ts";
+
+/** Time for the cluster to store a trail. Then its records come again. */
+const trailWriteMs = 3_000;
+const trailCheckpointId = "conveyor/passed";
+
+/** Names the stored cursor of a partition. */
+export interface CursorMark {
+  /** Changes with each reset. */
+  readonly reset: string;
+  /** Changes with each read that sends a record. */
+  readonly read: string;
+}
+
+export interface TrailParts {
+  readonly replicated: ReplicatedState;
+  readonly markOf: (assignment: Assignment) => CursorMark;
+}
+
+export class StoredTrail {
+  readonly trail: ReadTrail = new ReadTrail();
+  readonly #parts: TrailParts;
+  readonly #assignment: Assignment;
+  readonly #fence: Fence;
+  /** As the read has found it. */
+  #mark: CursorMark | undefined;
+  /** True while the cluster has the trail of the last read. */
+  #hasInherited = false;
+  #writes: Promise<void> = Promise.resolve();
+  #isStored = false;
+
+  constructor(parts: TrailParts, assignment: Assignment, fence: Fence) {
+    this.#parts = parts;
+    this.#assignment = assignment;
+    this.#fence = fence;
+  }
+
+  /** Call this before the read begins, with a state that is up to date. */
+  load(): void {
+    const { replicated: { state }, markOf } = this.#parts;
+    const mark = this.#mark = markOf(this.#assignment);
+    const { checkpointId, data } = state.checkpoints.get(this.#key) ?? {};
+    if (checkpointId !== trailCheckpointId || !data?.length) return;
+    const left = decodePassed(data, textOf(mark));
+    if (left) this.trail.inherit(left);
+    this.#hasInherited = true;
+  }
+
+  /** The read has sent a record, so the stored trail only takes room. */
+  outdate(): void {
+    if (!this.#hasInherited) return;
+    this.#hasInherited = false;
+    this.#write(new Uint8Array(0));
+  }
+
+  /** The read goes on after a reset for some sinks, which must get the records again. */
+  rewound(): void {
+    this.trail.cut();
+    const { reset } = this.#parts.markOf(this.#assignment);
+    this.#mark &&= { ...this.#mark, reset };
+  }
+
+  /** Only the first call stores. Never rejects. */
+  store(): Promise<void> {
+    if (!this.#isStored) this.#storeOnce();
+    this.#isStored = true;
+    return this.#writes;
+  }
+
+  #storeOnce(): void {
+    const mark = this.#parts.markOf(this.#assignment), before = this.#mark;
+    if (before?.reset !== mark.reset || before.read === mark.read) return;
+    // The repair of a late write needs the newer records once more.
+    if (this.#fence.watches.size > 0 || this.#fence.lease.leftMs() <= 0) return;
+    const passed = this.trail.passed();
+    if (passed.prints.length > 0) {
+      this.#write(encodePassed(textOf(mark), passed));
+    }
+  }
+
+  get #key(): string {
+    const { sourceId, partition } = this.#assignment;
+    return `${sourceId}/${partition}/passed/`;
+  }
+
+  #write(data: Uint8Array): void {
+    const { replicated } = this.#parts;
+    const saveCheckpoint = {
+      serviceId: this.#key,
+      checkpointId: trailCheckpointId,
+      data,
+    };
+    const action = "store the records that have passed a waiting one";
+    const save = (signal: AbortSignal) =>
+      replicated.change(action, { saveCheckpoint }, signal);
+    this.#writes = this.#writes
+      .then(() => withTimeout(replicated.timeoutMs(trailWriteMs), save))
+      .then(() => {}, (error) => {
+        if (data.length === 0) return;
+        log.warn("Records behind a waiting one will be repeated", {
+          source: this.#assignment.sourceId,
+          reason: messageOf(error),
+        });
+      });
+  }
+}
+
+function textOf({ reset, read }: CursorMark): string {
+  return `${reset} ${read}`;
+}

@@ -1,0 +1,49 @@
+import { assert, assertEquals } from "@std/assert";
+import { checkpointBytesMax } from "../../../../lib/core/cluster/limits.ts";
+import { printsOf } from "../../../../lib/core/flow/acks/record_print.ts";
+import {
+  decodePassed,
+  encodePassed,
+  passedRecordsMax,
+} from "../../../../lib/core/pull/passed_form.ts";
+
+const receipt = "mail 0123456789ab part 0";
+const passed = {
+  prints: [2 ** 48 - 1, 2 ** 32, 7],
+  passages: [new Set([receipt]), undefined, "settled" as const],
+};
+
+Deno.test("the stored form of passed records opens, but only for its cursor", () => {
+  const stored = Deno.readFileSync(
+    new URL("../../../fixtures/passed_records.bin", import.meta.url),
+  );
+  assertEquals(decodePassed(stored, "0 0 5"), passed);
+  assertEquals(decodePassed(encodePassed("0 0 5", passed), "0 0 5"), passed);
+  assertEquals(decodePassed(stored, "0 0 6"), undefined);
+});
+
+Deno.test("encodePassed() keeps the first records that fit into a checkpoint", () => {
+  const prints = Array.from({ length: 2 * passedRecordsMax }, (_, at) => at);
+  for (const kinds of [2_000, Infinity]) {
+    const passages = prints.map((at) =>
+      new Set([`mail 0123456789ab part ${at % kinds}`])
+    );
+    const bytes = encodePassed("", { prints, passages });
+    assert(bytes.length <= checkpointBytesMax);
+    const kept = decodePassed(bytes, "")!, { length } = kept.prints;
+    assert(length > 2_000);
+    assertEquals(kept.prints.at(-1), length - 1);
+    assertEquals(kept.passages.at(-1), passages[length - 1]);
+  }
+});
+
+Deno.test("the print of a record has its idempotency key and content, and not its number", () => {
+  const printOf = (number: number, key: number, payload: number) => {
+    const id = [0x18, number, 0x22, 1, key];
+    const bytes = Uint8Array.of(0x0a, id.length, ...id, 0x22, 1, payload);
+    return printsOf({ bytes, starts: [0], ends: [bytes.length] }, 1)[0];
+  };
+  assertEquals(printOf(1, 1, 1), printOf(2, 1, 1));
+  const others = [printOf(1, 1, 1), printOf(1, 2, 1), printOf(1, 1, 2)];
+  assertEquals(new Set(others).size, 3);
+});
