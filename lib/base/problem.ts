@@ -115,7 +115,7 @@ export const hasRows: Problem = {
   kind: "has_rows",
   advice: [
     ofSink("To add to them, set", "require_empty", false),
-    ofSink("To replace them, also set", "replace", true),
+    ofSink("To replace them instead, set", "replace", true),
   ],
 };
 

@@ -14,7 +14,7 @@ import {
   timeOption,
 } from "../base/options.ts";
 import { stateFolders } from "../connectors/shared/files/router_files.ts";
-import type { LocalRun } from "./hosting/stages/remote_driver.ts";
+import type { LocalRun } from "./hosting/stages/local_run.ts";
 import {
   type ConsensusOptions,
   type ConsensusSettings,

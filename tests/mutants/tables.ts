@@ -5,6 +5,7 @@ const loads = "integration/sql/table_loads";
 const rows = "integration/sql/lost_rows";
 const changes = "integration/sql/source_changes";
 const values = "integration/postgres/values";
+const nights = "integration/once/later_nights";
 const stored = "stored/0e33c0539_tables";
 const clickHouse = "integration/clickhouse/clickhouse";
 
@@ -73,6 +74,41 @@ export const tableMutants: readonly Mutant[] = [
     "if (true)",
   ),
   mutant(
+    "an overwritten file is added twice",
+    nights,
+    "connectors/file/second_reads.ts",
+    "appending?.isEmpty === false",
+    "false",
+  ),
+  mutant(
+    "a replaced file is added twice",
+    nights,
+    "connectors/shared/files/read_names.ts",
+    "earlier && !sink.isEmpty",
+    "false",
+  ),
+  mutant(
+    "a collected file counts as lost",
+    nights,
+    "router/once/earlier_data.ts",
+    "isFinished && writesFiles(stage)",
+    "false",
+  ),
+  mutant(
+    "hidden parts stand for a deleted file",
+    nights,
+    "connectors/file/sink_driver.ts",
+    "paths.find(lacksFirstRows)",
+    "undefined",
+  ),
+  mutant(
+    "a batch with a dead letter counts as unwritten",
+    nights,
+    "router/hosting/stages/hosted_sink.ts",
+    "!answer.isAllFailed",
+    "!answer.response",
+  ),
+  mutant(
     "a second run repeats its rows",
     loads,
     "router/once/earlier_data.ts",
@@ -90,7 +126,7 @@ export const tableMutants: readonly Mutant[] = [
     "a dropped table gets only the new rows",
     loads,
     "router/once/earlier_data.ts",
-    "hasData === false",
+    "!isUnused && hasData === false",
     "false",
   ),
   mutant(

@@ -1,4 +1,5 @@
 /** Defines `file`. */
+import type { AppendingSink } from "../shared/contract/facts.ts";
 import { basename, dirname, resolve, sep } from "node:path";
 import {
   type BinaryName,
@@ -200,6 +201,8 @@ export interface FileSettings extends FileSourceOptions {
   readonly wantsBlocks?: boolean;
   /** True if a sink would count a line again that gets a new idempotency key. */
   readonly mustKeepKeys?: boolean | undefined;
+  /** Never set with `follow`, because a log that begins again has new lines. */
+  readonly appending?: AppendingSink | undefined;
 }
 
 export const fileSource: Spec<FileSourceOptions> = {

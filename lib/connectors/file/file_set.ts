@@ -30,6 +30,7 @@ import { failOn, type FoundFile, inTurns } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 import { OpenFile } from "./open_file.ts";
 import { rotatedPairs } from "./rotated_events.ts";
+import { requireNoneReplaced } from "./second_reads.ts";
 import { SkippedArchives } from "./skipped_archives.ts";
 
 /** An idle source lists its folder at least this often, because some file systems keep no time for a folder. */
@@ -161,6 +162,10 @@ export class FileSet implements Disposable {
       yield* files.scan(
         nowMs - this.#lastReadMs > fileAwayMs + 2 * this.restMs,
       );
+      if (this.#untried === undefined) {
+        const cursor = this.#lastCursor;
+        await requireNoneReplaced(this.#options, this.#stage, cursor, files);
+      }
       this.#untried = [...files.waiting.keys()].reverse();
       this.#stage.run?.input.expect(
         [

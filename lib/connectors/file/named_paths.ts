@@ -1,4 +1,5 @@
 /** Finds the files or folders that the placeholders of a template have named. */
+import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { textPattern } from "../../core/topology/text_pattern.ts";
 import { filledIn, hasPlaceholder } from "../shared/placeholders/template.ts";
@@ -6,6 +7,8 @@ import { filledIn, hasPlaceholder } from "../shared/placeholders/template.ts";
 const parts = /^\.(.+)\.parts$/s;
 /** A glob for `*.parquet` must not find the parts. */
 export const partEnding = ".part";
+/** Precedes the ending of a part if the file or another part has earlier rows. A stored part can lack it. */
+export const laterMark = ".later";
 
 /** The hidden folder with the rows that the Parquet file at `path` lacks so far. */
 export function partsFolder(path: string): string {
@@ -15,6 +18,14 @@ export function partsFolder(path: string): string {
 /** The Parquet files whose rows are still in hidden parts, as after a crash. */
 export function pathsWithParts(template: string): readonly string[] {
   return namedPaths(template, (name) => parts.exec(name)?.[1]);
+}
+
+/** True if the Parquet file at `path` was deleted or moved while its later rows were still in parts. */
+export function lacksFirstRows(path: string): boolean {
+  const parts = namesIn(partsFolder(path))
+    .filter((name) => name.endsWith(partEnding));
+  return parts.length > 0 && !existsSync(path) &&
+    parts.every((name) => name.endsWith(laterMark + partEnding));
 }
 
 /** Each path is spelled as the template would give it. `fileOf` gives the file that a name stands for. */

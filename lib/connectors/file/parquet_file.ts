@@ -19,7 +19,7 @@ import { type KnownFile, withFacts } from "../shared/files/folder_survey.ts";
 import type { FileSinkOptions } from "./definition.ts";
 import { ifFound } from "./disk.ts";
 import { withLock } from "./file_lock.ts";
-import { partEnding, partsFolder } from "./named_paths.ts";
+import { laterMark, partEnding, partsFolder } from "./named_paths.ts";
 import { SinkFolder } from "./sink_folder.ts";
 
 /** Parts that are added to a Parquet file at a time. Its footer names them. More take a further copy of the file. */
@@ -28,6 +28,7 @@ const joinedPartsMax = 10_000;
 export class ParquetFile extends SinkFolder {
   readonly #name: string;
   readonly #parts: string;
+  #hasRows = false;
 
   constructor(options: FileSinkOptions, stage: StageContext) {
     super(options, stage, partEnding);
@@ -35,8 +36,13 @@ export class ParquetFile extends SinkFolder {
     this.#parts = partsFolder(this.#name);
   }
 
-  override add(bytes: Uint8Array): Promise<string> {
-    return super.add(bytes, `${this.#parts}/`);
+  override async add(bytes: Uint8Array): Promise<string> {
+    // A join writes the file before it removes the parts, so the parts are listed first.
+    this.#hasRows ||= this.#listParts().length + this.#whole().length > 0;
+    const mark = this.#hasRows ? laterMark : "";
+    const path = await super.add(bytes, `${this.#parts}/`, mark);
+    this.#hasRows = true;
+    return path;
   }
 
   override async *list(): AsyncGenerator<readonly StoredFile[]> {

@@ -63,12 +63,12 @@ export class SinkFolder implements FolderStore {
     }
   }
 
-  /** Writes a file into the folders `below`, and returns its path. Names sort in the order of writing. */
-  async add(bytes: Uint8Array, below = ""): Promise<string> {
+  /** Writes a file into the folders `below`, and returns its path. Names sort in the order of writing, and have the `mark`. */
+  async add(bytes: Uint8Array, below = "", mark = ""): Promise<string> {
     const draft = await this.#draft("tmp", [bytes]);
     this.#lastMs = Math.max(this.#lastMs + 1, systemClock.nowMs());
     const time = new Date(this.#lastMs).toISOString().replace(/[-:.]/g, "");
-    const path = `${below}${time}-${this.#writer}${this.#extension}`;
+    const path = `${below}${time}-${this.#writer}${mark}${this.#extension}`;
     await this.#publish(draft, path);
     return path;
   }

@@ -1,7 +1,7 @@
 /** Reads files once, or follows them. It polls, because network file systems report no changes. */
 import { compressionOfName } from "../shared/formats/format.ts";
 import { systemClock } from "../../base/clock.ts";
-import { messageOf, quote } from "../../base/errors.ts";
+import { ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import type {
@@ -168,10 +168,12 @@ async function* read(
   let { cursor = "" } = start;
   try {
     const options = withFolderPath(given, stage, cursor);
+    const sinks = await stage.sinksBehind?.();
     const settings = {
       ...await settingsOf(options),
       wantsBlocks: await wantsBlocks(stage),
-      mustKeepKeys: (await stage.sinksBehind?.())?.countKeys,
+      mustKeepKeys: sinks?.countKeys,
+      appending: follow ? undefined : sinks?.appending,
     };
     if (options.start === "end" && spansOf(cursor) === "") {
       cursor = await endCursor(options, stage);
@@ -207,7 +209,9 @@ async function* read(
       else await pause(files.restMs, signal);
     } while (!signal.aborted);
   } catch (error) {
-    throw diskError(`read "${path}"`, error);
+    const isRefusal = error instanceof ConveyorError &&
+      error.problem?.kind === "has_rows";
+    throw isRefusal ? error : diskError(`read "${path}"`, error);
   }
   yield* ended('it needs "follow: true" to read new data', signal);
 }

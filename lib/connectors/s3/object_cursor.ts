@@ -135,6 +135,11 @@ export class ObjectCursor {
     return true;
   }
 
+  /** True if a part of this version was read. The cursor names only the newest objects. */
+  hasRowsOf(version: string): boolean {
+    return this.#read.has(version) || version === this.#begun?.version;
+  }
+
   startOf(version: string): Position {
     return version === this.#begun?.version ? this.#begun : beginning;
   }

@@ -21,6 +21,7 @@ import { FileRecords } from "../shared/files/file_records.ts";
 import { wantsBlocks } from "../shared/source/blocks.ts";
 import { Lake, Leftovers } from "../shared/files/lake.ts";
 import { reportWarnings } from "../shared/files/listing_warnings.ts";
+import { requireNewNames } from "../shared/files/read_names.ts";
 import { type FileStore, SetReader } from "../shared/files/set_reader.ts";
 import { bytesAfter } from "../shared/files/unread_bytes.ts";
 import type { LagMeter } from "../shared/contract/lag.ts";
@@ -168,6 +169,7 @@ class ObjectReader implements Reader {
       signal,
       stage: this.#stage,
     };
+    const { appending } = await this.#stage.sinksBehind?.() ?? {};
     await adoptTablesAbove(bucket, lake);
     while (!signal.aborted) {
       const before = cursor.position;
@@ -176,6 +178,12 @@ class ObjectReader implements Reader {
         reading,
         leftovers,
       );
+      if (appending) {
+        const files = objects
+          .map((it) => ({ name: it.key, version: versionOf(it) }));
+        const wasRead = (version: string) => cursor.hasRowsOf(version);
+        await requireNewNames(this.#stage, appending, files, wasRead);
+      }
       const { warnings, lost, wasExact } = cursor.endListing();
       yield* reportWarnings(warnings, "objects", this.#stage);
       for (const version of lost) yield lostGap(options, version);

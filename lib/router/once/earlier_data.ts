@@ -4,8 +4,10 @@
  *   the source               the target            result
  *   reads all its input      has rows, and adds    refused, because each row could be there twice
  *   goes on from a cursor    is missing or empty   refused, because it would get only the newest rows
+ *   reads a rewritten file   has rows, and adds    refused by the source, which gets to know that sink here
  *
- * With `require_empty: false`, the user has said that both are meant.
+ * Another program may collect the files of a finished run, so a target of files then counts as unused again.
+ * With `require_empty: false`, the user has said that all this is meant.
  */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { errorWith, hasRows } from "../../base/problem.ts";
@@ -15,6 +17,7 @@ import {
   lackRefusal,
   mayLack,
 } from "../../pipelines/plan/checks/cursor_checks.ts";
+import { stagesBehind } from "../../pipelines/plan/checks/edge_checks.ts";
 import { hostedStages } from "../../pipelines/plan/hosted_stages.ts";
 import type { Plan } from "../../pipelines/plan/plan.ts";
 import type { PlannedStage } from "../../pipelines/plan/reading.ts";
@@ -26,7 +29,7 @@ import type { StartedRecords } from "../start/start_records.ts";
 import { writtenBy } from "./once_run.ts";
 import { type Patience, targetHasData } from "./target_question.ts";
 
-/** In the memory of a sink: "true" if no run is known to have written a record, so that its empty target lacks nothing. */
+/** In the memory of a sink: "true" if its empty target lacks nothing, as if no run has written a record. */
 const unusedName = "unused";
 /** In the memory of a sink: "true" if a run has begun, and may have written rows before its first cursor. */
 const begunName = "begun";
@@ -38,14 +41,17 @@ interface Sink {
   hasData(): Promise<boolean | undefined>;
 }
 
-/** Returns the step that follows the run. `onDirectory` adds the data directory to the commands in a text. */
+/** Follows a run. `isFinished` is true if the run has written all its input. */
+export type AfterRun = (isFinished: boolean) => Promise<void>;
+
+/** `onDirectory` adds the data directory to the commands in a text. */
 export async function checkEarlierData(
   plan: Plan,
   records: StartedRecords,
   keepsState: boolean,
   onDirectory: (text: string) => string,
   patience: Patience,
-): Promise<() => Promise<void>> {
+): Promise<AfterRun> {
   const { host, flow } = records;
   const resumed = await resumedSources(plan, host.cursors);
   const withCursor = keepsState ? await keptCursors(plan, records) : [];
@@ -69,13 +75,20 @@ export async function checkEarlierData(
     const behind = sources.find(({ id }) => resumed.has(id));
     const hasData = behind && await sink.hasData();
     const isUnused = !behind ||
-      !hasData && await memory.load(unusedName) === "true" &&
+      (!hasData || writesFiles(stage)) &&
+        await memory.load(unusedName) === "true" &&
         !host.written?.has({ pipelineId: plan.config.id, stageId: stage.id });
     if (!isUnused && hasData === false) {
       const text = lackRefusal(plan, behind, stage);
       throw new ConveyorError(Code.FailedPrecondition, onDirectory(text), {
         problem: { stage: stage.id, advice: mayLack },
       });
+    }
+    for (const source of sources.filter((it) => addsRepeats(plan, it, stage))) {
+      const { appending } = host.local!;
+      if (appending.get(source.id)?.isEmpty === false) continue;
+      const name = shownId(stage.config);
+      appending.set(source.id, { name, isEmpty: hasData === false });
     }
     followers.push({ ...sink, sources, isUnused });
   }
@@ -90,15 +103,46 @@ export async function checkEarlierData(
   for (const { memory, isUnused } of followers) {
     await memory.save(unusedName, `${isUnused}`);
   }
-  const finish = async () => {
+  const finish = async (isFinished: boolean) => {
     const reports = flow.report(plan.config.id)?.stages;
     for (const { stage, memory, isUnused } of followers) {
-      if (!isUnused || writtenBy(reports?.get(stage.id)) === 0) continue;
-      await memory.save(unusedName, "false");
+      if (isFinished && writesFiles(stage)) {
+        await memory.save(unusedName, "true");
+        const name = { pipelineId: plan.config.id, stageId: stage.id };
+        await host.written?.forget(name);
+      } else if (isUnused && writtenBy(reports?.get(stage.id)) > 0) {
+        await memory.save(unusedName, "false");
+      }
     }
     await noteBegun(await resumedSources(plan, host.cursors));
   };
-  return () => finish().catch(() => {});
+  return (isFinished) => finish(isFinished).catch(() => {});
+}
+
+/** A replay moves no cursor, so another program may collect its files too. */
+export function allowCollection(plan: Plan, { host }: StartedRecords): void {
+  for (const { id } of plan.stages.filter(writesFiles)) {
+    host.written?.ignore({ pipelineId: plan.config.id, stageId: id });
+  }
+}
+
+function writesFiles({ facts }: PlannedStage): boolean {
+  return facts.table?.kind !== undefined;
+}
+
+/** True if the sink appends, and a record of the source can reach it without `dedupe`. */
+function addsRepeats(
+  plan: Plan,
+  source: PlannedStage,
+  sink: PlannedStage,
+): boolean {
+  const dedupes = plan.stages.filter(({ config }) => config.dedupe);
+  const edges = plan.config.edges.filter(({ fromStage }) =>
+    !dedupes.some(({ id }) => id === fromStage)
+  );
+  const direct = plan.withConfig({ ...plan.config, edges });
+  return !!sink.facts.appends &&
+    stagesBehind(direct, [source.id]).some(({ id }) => id === sink.id);
 }
 
 /** The sources of files or rows that can go on where the last run has stopped. A pipe or a download cannot. */

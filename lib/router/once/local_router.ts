@@ -112,6 +112,7 @@ export class LocalRouter implements AsyncDisposable {
           workers,
           instances,
           unchecked: [],
+          appending: new Map(),
           expected: new Map(),
           written: new Map(),
         },

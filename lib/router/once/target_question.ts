@@ -19,7 +19,7 @@ const awayCodes = [
 
 /**
  * Undefined if the target will never say it, as to a login that may only write. Rejects with Unavailable if its
- * server stays away, or if the signal aborts.
+ * server stays away, or if the signal aborts. Rejects with FailedPrecondition if the target knows that it has lost rows.
  */
 export async function targetHasData(
   stageId: string,
@@ -31,6 +31,13 @@ export async function targetHasData(
     try {
       return await ask();
     } catch (error) {
+      if (hasCode(error, Code.DataLoss)) {
+        const { message } = error;
+        throw errorOf(
+          { stageId, code: "FAILED_PRECONDITION", message },
+          waitMs,
+        );
+      }
       if (!hasCode(error, ...awayCodes)) return undefined;
       const { code, message } = error;
       if (systemClock.monotonicMs() >= endMs) {

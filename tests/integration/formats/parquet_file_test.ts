@@ -1,4 +1,5 @@
 /** A `path` that ends with `.parquet` is one Parquet file, and no sink writes text under the name of a binary format. */
+import { lacksFirstRows } from "../../../lib/connectors/file/named_paths.ts";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { fileSink } from "../../../lib/connectors/file/definition.ts";
@@ -98,6 +99,18 @@ Deno.test("the next run adds the parts of a crash once, whether the file has got
       assertEquals(await rowsIn(path), ['{"a":1}']);
       assertEquals(namesIn(folder), ["out.parquet"]);
     }
+  }));
+
+Deno.test("the parts tell whether a missing file had earlier rows", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/out.parquet`;
+    await using sink = await open(path);
+    await sink.write(['{"a":1}']);
+    assertEquals(lacksFirstRows(path), false);
+    await sink.finish();
+    await sink.write(['{"a":2}']);
+    Deno.removeSync(path);
+    assertEquals(lacksFirstRows(path), true);
   }));
 
 Deno.test("each value of a placeholder gets a whole Parquet file, also beyond the open targets", () =>

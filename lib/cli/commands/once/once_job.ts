@@ -15,7 +15,10 @@ import type { Variables } from "../../../router/hosting/stages/grants.ts";
 import { storedTypes } from "../../../router/hosting/stages/replicated_memory.ts";
 import { announcedType } from "../../../router/hosting/worker/stage_types.ts";
 import { BorrowedPlaces } from "../../../router/once/borrowed_places.ts";
-import { checkEarlierData } from "../../../router/once/earlier_data.ts";
+import {
+  allowCollection,
+  checkEarlierData,
+} from "../../../router/once/earlier_data.ts";
 import { LocalRouter } from "../../../router/once/local_router.ts";
 import { type OnceOptions, OnceRun } from "../../../router/once/once_run.ts";
 import { ReplacedTables } from "../../../router/once/replaced_tables.ts";
@@ -137,18 +140,17 @@ export async function runJob(
     if (reason) throw new ConveyorError(Code.Unavailable, reason);
     warnings.add(onDirectory(dataDir, text));
   });
+  let isFinished = false;
   if (replayed === undefined) {
-    const advised = (text: string) => onDirectory(dataDir, text);
-    stack.defer(
-      await checkEarlierData(
-        plan,
-        router.records,
-        !isBorrowing,
-        advised,
-        options,
-      ),
+    const afterRun = await checkEarlierData(
+      plan,
+      router.records,
+      !isBorrowing,
+      (text) => onDirectory(dataDir, text),
+      options,
     );
-  }
+    stack.defer(() => afterRun(isFinished));
+  } else allowCollection(plan, router.records);
   const run = new OnceRun(router, plan.running.pipeline!, options);
   const letters = new LocalLetters(router.records, plan);
   const sinceMs = systemClock.nowMs();
@@ -182,6 +184,7 @@ export async function runJob(
     .then(options.onSettled)
     .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(async () => {
+      isFinished = true;
       const ids = Ids.showing(plan.config);
       run.requireWhole((text) => onDirectory(dataDir, ids.text(text)));
       if (tables.results.length === 0 || run.counts.refused > 0) return;

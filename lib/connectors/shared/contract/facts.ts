@@ -51,6 +51,8 @@ export interface SinksBehind {
   readonly writeText?: boolean;
   /** True if one is a stored sink whose `aggregate` lacks `id`. It would count a row that is read again. */
   readonly countKeys?: boolean;
+  /** Set under `once`, if the source goes on from a cursor. */
+  readonly appending?: AppendingSink | undefined;
   /** True if each has `updatesRows`. */
   readonly updateRows?: boolean;
   /** How many of them write SQL tables, which can tell a null of JSON from NULL. */
@@ -59,6 +61,13 @@ export interface SinksBehind {
   readonly replaceRows?: boolean;
   /** An advised reset adds this to the id of the source, so that it does not reset a buffer. */
   readonly resetSuffix?: string;
+}
+
+/** A sink that would keep a row twice if its source read it again. */
+export interface AppendingSink {
+  readonly name: string;
+  /** True if its earlier rows are gone, as after another program has collected its file. */
+  readonly isEmpty: boolean;
 }
 
 /** The sources whose records reach a sink. Senders are webhooks and services, which can each send other fields. */

@@ -92,6 +92,8 @@ export class SourceResets {
       await checkResetOfTotals(this.#host, state, sourceId, started);
     }
     await this.#saveStarts(sourceId, started, new Map(), context.signal);
+    const resumed = started.filter((it) => storedCursor(state, sourceId, it));
+    await this.#giveOffsets(sourceId, resumed);
     const { holds } = holdsIn(state, sourceId, partition);
     await this.#reset({ sourceId, partitions, next }, context);
     audit(context, "offsets reset", { source: sourceId });
@@ -123,10 +125,7 @@ export class SourceResets {
     const { cursors, warning } = await findTime(this.#host, state, request);
     const partitions = [...cursors.keys()];
     await this.#saveStarts(sourceId, partitions, cursors, context.signal);
-    // A reset needs an offset, which a partition without delivered records lacks.
-    const unread = partitions.filter((each) => !state.position(sourceId, each))
-      .map((partition) => ({ sourceId, partition, offset: firstNumber - 1n }));
-    if (unread.length > 0) await commitOffsets(this.#replicated, unread);
+    await this.#giveOffsets(sourceId, partitions);
     await this.#reset({ sourceId, partitions, next: 0n }, context);
     audit(context, "offsets reset", { source: sourceId, to: time });
     const places = partitions.map((
@@ -145,6 +144,17 @@ export class SourceResets {
       throw invalidArgument("only", "must name at least one sink", []);
     }
     return rewind(this.#parts, request, context);
+  }
+
+  /** A reset needs an offset. A partition lacks one without delivered records, or after a kill behind its first cursor. */
+  async #giveOffsets(
+    sourceId: string,
+    partitions: readonly number[],
+  ): Promise<void> {
+    const { state } = this.#replicated;
+    const unread = partitions.filter((each) => !state.position(sourceId, each))
+      .map((partition) => ({ sourceId, partition, offset: firstNumber - 1n }));
+    if (unread.length > 0) await commitOffsets(this.#replicated, unread);
   }
 
   /** No other system has the unread records of a buffer, so its reset must skip none. */

@@ -68,7 +68,7 @@ export class HostedSink {
         write: { id: request.id, lostAnswer, progressed },
       });
       if (answer.bytes) this.#reuse(answer.bytes);
-      if (!answer.response && limits.records) this.#noteWrite();
+      if (!answer.isAllFailed && limits.records) this.#noteWrite();
       return answer.response ?? written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);

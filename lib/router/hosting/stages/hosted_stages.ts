@@ -136,7 +136,8 @@ export class HostedStages {
         this.#start(key, { pipelineId, stageId, selector });
       called.cancelStop?.();
       called.worksBetweenWrites = true;
-      (called.work as HostedSink).open();
+      // A run must first see the target as the last run has left it.
+      if (!this.#host.local) (called.work as HostedSink).open();
     }
   }
 

@@ -20,7 +20,6 @@ import type {
   MirrorFeed,
   StageMemory,
   StageName,
-  StageRun,
 } from "../../../connectors/shared/contract/contract.ts";
 import {
   advanceCursor,
@@ -36,7 +35,6 @@ import type {
 } from "../worker/worker_calls.ts";
 import { cursorTimeoutMs } from "../../../sdk/cursors/limits.ts";
 import type { Secrets } from "../../../connectors/shared/secrets/secret_references.ts";
-import type { TableRows } from "../../../connectors/shared/contract/snapshot.ts";
 import type { CheckedFunctions } from "../../../functions/checked_functions.ts";
 import type { FunctionHost } from "../../../functions/hosted_function.ts";
 import { hostedName } from "../../../core/cluster/state/pipeline_outline.ts";
@@ -67,6 +65,7 @@ import type { WrittenTargets } from "./written_targets.ts";
 import { withAdviceByPhrase } from "../../../base/advice.ts";
 import { writtenKeys } from "../../../pipelines/plan/hidden_secrets.ts";
 import { areSameSecrets } from "./secrets.ts";
+import type { LocalRun } from "./local_run.ts";
 
 /** Time for a connector to close its connections. After it the Worker takes no further stage. */
 const connectorCloseMs = 2_000;
@@ -98,18 +97,6 @@ export interface ConnectorHost
   readonly local?: LocalRun | undefined;
   /** Set for a run, which calls its functions right after their check. */
   readonly checked?: CheckedFunctions | undefined;
-}
-
-export interface LocalRun {
-  /** A stored id, so it is set when the state is loaded. */
-  reads: string | undefined;
-  readonly run: Omit<StageRun, "input" | "wrote">;
-  /** By stage id: about how many records a source has for this run. */
-  readonly expected: Map<string, number>;
-  /** The rows of each table of a snapshot that each sink has written. */
-  readonly written: Map<string, TableRows & { stageId: string }>;
-  /** Gets the reason of each stage whose server did not answer its check. */
-  readonly unchecked: string[];
 }
 
 export type ConnectorStage = StageName & ConnectorSettings;
@@ -277,7 +264,10 @@ export class RemoteDriver implements Tenant {
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
       firstTables: () => host.feedOf!(stage).firstTables(),
       typeRules: () => host.feedOf!(stage).typeRules(),
-      sinksBehind: () => host.sinksBehind!(stage),
+      sinksBehind: () => ({
+        ...host.sinksBehind!(stage),
+        appending: host.local?.appending.get(stage.stageId),
+      }),
       keyOrigins: () => host.keyOrigins!(stage),
       feeders: () => host.feeders?.(stage) ?? "senders",
       newTableRefusal: () => host.written?.refusal(stage),

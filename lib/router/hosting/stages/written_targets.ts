@@ -67,6 +67,17 @@ export class WrittenTargets {
       .catch(() => follower.noted = undefined);
   }
 
+  /** The target may lose the rows that it has now. */
+  async forget(stage: StageName): Promise<void> {
+    if (this.has(stage)) await this.#memoryOf(stage).save(noteName, "");
+  }
+
+  /** The next writes of this process make no note. */
+  ignore(stage: StageName): void {
+    const follower = this.#followerOf(stage);
+    if (follower) follower.noted = this.#noteOf(follower);
+  }
+
   has(stage: StageName): boolean {
     const follower = this.#followerOf(stage);
     const stored = noteIn(this.#replicated.state, stage, noteName);

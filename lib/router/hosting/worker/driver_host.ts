@@ -278,7 +278,7 @@ export class DriverHost implements DriverCalls {
     );
     if (failures.length > 0) {
       if (systemClock.monotonicMs() >= call.deadlineMs) lostAnswer();
-      return { response: writeResults(batch, failures, this.#loaded.hide) };
+      return writeResults(batch, failures, this.#loaded.hide);
     }
     const { bytes } = request;
     if (bytes.length < movedBytesMin) return {};

@@ -111,6 +111,8 @@ export type OfRead<T> = T & { readonly read: number };
 export interface WriteAnswer {
   /** A serialized WriteBatchResponse, unless all records are written. */
   readonly response?: Uint8Array;
+  /** True if no record of the response is written. */
+  readonly isAllFailed?: boolean;
   /** The bytes of a large request. The router writes a later request into them. */
   readonly bytes?: Uint8Array;
 }

@@ -4,13 +4,14 @@ import { ConveyorError, messageOf } from "../../../base/errors.ts";
 import { blamesRecord } from "../../../base/thrown_errors.ts";
 import type { BatchView } from "../../../core/records/batch_view.ts";
 import type { Failure } from "../../../connectors/shared/contract/contract.ts";
+import type { WriteAnswer } from "./worker_calls.ts";
 
 /** A serialized WriteBatchResponse. `hide` takes secrets out of errors, because dead letters keep them. */
 export function writeResults(
   batch: BatchView,
   failures: readonly Failure[],
   hide: (message: string) => string,
-): Uint8Array {
+): WriteAnswer {
   const outcomes = new Array<Uint8Array>(batch.count).fill(written);
   for (const { from, to, error } of failures) {
     outcomes.fill(error ? failed(error, hide) : notTried, from, to);
@@ -22,7 +23,8 @@ export function writeResults(
       .uint32(0x0a).string(sourceId).uint32(0x10).uint32(partition)
       .uint32(0x18).uint64(sequenceNumber).ldelim().raw(outcome).ldelim();
   });
-  return response.finish();
+  const isAllFailed = !outcomes.includes(written);
+  return { response: response.finish(), isAllFailed };
 }
 
 // The fields of a RecordWriteResult after its id.
