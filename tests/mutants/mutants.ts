@@ -45,6 +45,7 @@ import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
 import { fileMutants } from "./files.ts";
 import { groupMutants } from "./groups.ts";
+import { jsonSchemaMutants } from "./json_schemas.ts";
 import { answerMutants } from "./answers.ts";
 import { blameMutants } from "./blame.ts";
 import { secretMutants } from "./secrets.ts";
@@ -81,6 +82,7 @@ export const mutants: readonly Mutant[] = [
   ...refusalMutants,
   ...handoverMutants,
   ...jsonBlockMutants,
+  ...jsonSchemaMutants,
   ...keptMutants,
   ...rewindMutants,
   ...pullMutants,

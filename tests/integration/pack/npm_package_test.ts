@@ -210,7 +210,7 @@ END
     fail(stack);
   assertEquals(
     Deno.readTextFileSync(new URL(url!)).split("\n")[+line! - 1],
-    "  const validate = compiled(schema);",
+    "  const validate = compiled(schema, values);",
   );
 }
 

@@ -25,10 +25,14 @@ export function routerFileTest(
   return routerFilesWith(privatePaths.map((each) => realPath(each)));
 }
 
+/** What can lead out of the folders although the options of a stage stay inside. */
+export type Way = "link" | "reference";
+
 /** Returns the path to open. Links can appear at any time, so a driver asks before each use. */
 export function grantedPath(
   path: string,
   limits: PathLimits,
+  way: Way = "link",
 ): string {
   const { dirs } = limits, real = realPath(path);
   // `quote` would cut a long path, whose end names the folder.
@@ -39,7 +43,7 @@ export function grantedPath(
   if (dirs === undefined) return path;
   if (dirs.some((folder) => isInside(folder, real))) return real;
   throw new WrongPath(
-    `a link leads to ${whole}, which connectors may not use; ` +
-      "remove the link, or add the folder to --connector-dirs",
+    `a ${way} leads to ${whole}, which connectors may not use; ` +
+      `remove the ${way}, or add the folder to --connector-dirs`,
   );
 }

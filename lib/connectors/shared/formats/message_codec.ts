@@ -83,7 +83,12 @@ export interface MessageFormat {
   dataType?(schema: Schema, options: CodecOptions): DataType;
   /** The names of the files that a text imports, without the files that the format has itself. */
   imports?(text: string): readonly string[];
+  /** In place of `imports`: one text that also has what `text` needs from other files. */
+  withFiles?(text: string, read: ReadFile): Promise<string>;
 }
+
+/** Reads a file by its path from the folder of the schema. */
+export type ReadFile = (path: string) => string;
 
 const modules: Readonly<Record<SchemaType, URL>> = {
   avro: new URL("./avro/messages.ts", import.meta.url),

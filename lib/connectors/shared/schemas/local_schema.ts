@@ -7,7 +7,7 @@ import {
   type SchemaType,
 } from "../formats/message_codec.ts";
 import type { StageContext } from "../contract/contract.ts";
-import { grantedPath } from "../files/granted_path.ts";
+import { grantedPath, type Way } from "../files/granted_path.ts";
 import { schemaBytesMax, schemaReferencesMax } from "./limits.ts";
 import { mappingOf, type SchemaChoice } from "./options.ts";
 
@@ -19,15 +19,20 @@ export async function localSchema(
   const { file, text, type = typeOfName(file ?? "") } = choice;
   const format = await messageFormat(type);
   const imported = new Map<string, Schema | undefined>();
-  const importOf = (name: string): Schema => {
+  const names = new Set<string>();
+  const read = (name: string): string => {
     if (file === undefined) throw new Error('an import needs "file"');
+    if (names.add(name).size > schemaReferencesMax) {
+      throw new Error(`it imports more than ${schemaReferencesMax} files`);
+    }
+    return textOf(join(dirname(file), name), stage, "reference");
+  };
+  const importOf = (name: string): Schema => {
     const known = imported.get(name);
     if (known) return known;
     if (imported.has(name)) throw new Error(`${quote(name)} imports itself`);
-    if (imported.set(name, undefined).size > schemaReferencesMax) {
-      throw new Error(`it imports more than ${schemaReferencesMax} files`);
-    }
-    const found = schemaOf(textOf(join(dirname(file), name), stage));
+    imported.set(name, undefined);
+    const found = schemaOf(read(name));
     imported.set(name, found);
     return found;
   };
@@ -38,13 +43,11 @@ export async function localSchema(
       format.imports?.(text).map((name) => [name, importOf(name)]),
     ),
   });
-  return await usable(
-    choice,
-    () => ({
-      ...schemaOf(text ?? textOf(file!, stage)),
-      mapping: mappingOf(choice),
-    }),
-  );
+  return await usable(choice, async () => {
+    const own = text ?? textOf(file!, stage, "link");
+    const whole = await format.withFiles?.(own, read) ?? own;
+    return { ...schemaOf(whole), mapping: mappingOf(choice) };
+  });
 }
 
 /** Runs a step that needs the chosen schema. If the schema is at fault, records must wait. */
@@ -71,8 +74,9 @@ function typeOfName(file: string): SchemaType {
   return /\.json$/i.test(file) ? "json" : "avro";
 }
 
-function textOf(file: string, stage: StageContext): string {
-  const path = grantedPath(file, stage), { isFile, size } = Deno.statSync(path);
+function textOf(file: string, stage: StageContext, way: Way): string {
+  const path = grantedPath(file, stage, way);
+  const { isFile, size } = Deno.statSync(path);
   if (isFile && size <= schemaBytesMax) {
     return new TextDecoder().decode(Deno.readFileSync(path));
   }

@@ -4,6 +4,7 @@ import { scanJson } from "../../../../core/records/json/json_scan.ts";
 import type { MessageFormat, Schema } from "../message_codec.ts";
 import { InvalidJson } from "../misfit.ts";
 import { jsonSchemaColumns } from "./columns.ts";
+import { bundleOf, documentsOf } from "./linker.ts";
 
 const validator = new URL("./validator.ts", import.meta.url);
 
@@ -19,7 +20,13 @@ export const format: MessageFormat = {
       return "";
     };
   },
-  columns: ({ text }) => jsonSchemaColumns(text),
+  columns: (schema) =>
+    jsonSchemaColumns(
+      schema.references.size === 0 ? schema.text : textWithReferences(schema),
+    ),
+  async withFiles(text, read) {
+    return (await import(validator.href)).withFiles(text, read);
+  },
   async encoder(schema) {
     const validate = await loadValidator(schema);
     return (json, out) => {
@@ -28,6 +35,15 @@ export const format: MessageFormat = {
     };
   },
 };
+
+/** The encoder reports a reference that leads nowhere. One to the schema of a draft describes no cells. */
+function textWithReferences(schema: Schema): string {
+  try {
+    return bundleOf(documentsOf(schema, () => undefined));
+  } catch {
+    return schema.text;
+  }
+}
 
 async function loadValidator(
   schema: Schema,

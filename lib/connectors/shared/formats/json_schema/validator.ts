@@ -1,26 +1,30 @@
 /** Checks JSON against a JSON Schema of draft 4, 6, 7, 2019-09 or 2020-12. `format` is not checked. */
-import { Ajv } from "ajv";
+import { Ajv, type ValidateFunction } from "ajv";
 import { Ajv2019 } from "ajv/dist/2019.js";
-import { Ajv2020 } from "ajv/dist/2020.js";
 import { RE2JS } from "re2js";
 import { messageOf } from "../../../../base/errors.ts";
-import { viewOf } from "../../../../core/records/byte_writer.ts";
 import { notJson } from "../../../../core/records/field.ts";
-import { readJson } from "../../../../core/records/json/json_reader.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { valueDepthMax } from "../limits.ts";
-import { referencesOf, type Schema } from "../message_codec.ts";
+import type { Schema } from "../message_codec.ts";
 import { InvalidJson, InvalidSchema } from "../misfit.ts";
-import { inLaterForm } from "./draft_4.ts";
+import { inAjvForm } from "./ajv_form.ts";
+import { exactKeywords } from "./exact_keywords.ts";
+import { ExactValues, isObject } from "./exact_values.ts";
+import { rulesOf2019 } from "./keywords.ts";
+import { documentsOf, linked } from "./linker.ts";
+import { metaSchema } from "./meta_schemas.ts";
+
+export { withFiles } from "./files.ts";
 
 /** Throws InvalidSchema. The result throws a Misfit. */
 export function validatorOf(schema: Schema): (json: Uint8Array) => void {
-  const validate = compiled(schema);
+  const values = new ExactValues();
+  const validate = compiled(schema, values);
   return (bytes) => {
-    const source = { bytes, view: viewOf(bytes) };
-    const value = readJson(source, 0, bytes.length, Number);
+    const value = values.read(bytes);
     if (value === undefined) throw notJson(bytes, 0, bytes.length);
-    requireShallow(value, 0);
+    if (isObject(value)) requireShallow(value, 0);
     if (validate(value)) return;
     const { instancePath, message, params } = validate.errors!.at(-1)!;
     const { additionalProperty: name } = params;
@@ -32,37 +36,26 @@ export function validatorOf(schema: Schema): (json: Uint8Array) => void {
   };
 }
 
-function compiled(schema: Schema): ReturnType<Ajv["compile"]> {
+function compiled(schema: Schema, values: ExactValues): ValidateFunction {
   try {
-    const root = inLaterForm(JSON.parse(schema.text)),
-      draft = `${root.$schema}`;
-    const Validator = draft.includes("2020-12")
-      ? Ajv2020
-      : draft.includes("2019-09")
-      ? Ajv2019
-      : Ajv;
-    const ajv = new Validator({
+    const documents = documentsOf(schema, metaSchema);
+    const used = new Set<string>();
+    const parts = linked(documents, (part) => `#/parts/${part}`).parts
+      .map((part) => inAjvForm(part, used));
+    // The newer class is slower, because it tracks which members each rule has seen.
+    const Class = rulesOf2019.some((word) => used.has(word)) ? Ajv2019 : Ajv;
+    const ajv = new Class({
       strict: false,
       logger: false,
       meta: false,
       validateSchema: false,
-      validateFormats: false,
-      ignoreKeywordsWithRef: /draft-0[467]/.test(draft),
       ownProperties: true,
-      // In doubles, 0.07 is no multiple of 0.01.
-      multipleOfPrecision: 6,
       code: { regExp: Object.assign(patternOf, { code: "patternOf" }) },
     });
-    for (const [name, { text }] of referencesOf(schema)) {
-      const id = `${root.$id}`;
-      const isRelative = URL.canParse(id) && !URL.canParse(name);
-      ajv.addSchema(
-        inLaterForm(JSON.parse(text), draft),
-        isRelative ? new URL(name, id).href : name,
-      );
+    for (const each of exactKeywords(values)) {
+      ajv.removeKeyword(`${each.keyword}`).addKeyword(each);
     }
-    // An asynchronous schema would accept all values.
-    return ajv.compile(root.$async ? { ...root, $async: false } : root);
+    return ajv.compile({ $ref: "#/parts/0", parts });
   } catch (error) {
     throw new InvalidSchema(messageOf(error));
   }
@@ -80,12 +73,31 @@ function patternOf(
       toString: () => source,
     };
   } catch {
-    return new RegExp(source, flags);
+    return runtimePattern(source, flags);
   }
 }
 
-function requireShallow(value: unknown, depth: number): void {
-  if (typeof value !== "object" || value === null) return;
+/** The flag `u` forbids needless escapes such as `\_`, which other languages allow. */
+function runtimePattern(source: string, flags: string): RegExp {
+  try {
+    return new RegExp(source, flags);
+  } catch {
+    const escaped = source.replace(
+      /\\([^])/g,
+      (escape, sign: string) =>
+        /[ -/:-@[-`{-~]/.test(sign)
+          ? `\\x${sign.charCodeAt(0).toString(16)}`
+          : escape,
+    );
+    // Without the flag, `\p{L}` and `\Z` would match the letters p and Z.
+    const needsFlag = /\\([pPAZzh]|u\{)/.test(escaped);
+    return new RegExp(escaped, needsFlag ? flags : "");
+  }
+}
+
+function requireShallow(value: object, depth: number): void {
   if (depth >= valueDepthMax) throw tooDeep();
-  for (const each of Object.values(value)) requireShallow(each, depth + 1);
+  for (const each of Array.isArray(value) ? value : Object.values(value)) {
+    if (isObject(each)) requireShallow(each, depth + 1);
+  }
 }
