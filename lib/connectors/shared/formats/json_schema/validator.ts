@@ -4,6 +4,7 @@ import { Ajv2019 } from "ajv/dist/2019.js";
 import { RE2JS } from "re2js";
 import { messageOf } from "../../../../base/errors.ts";
 import { notJson } from "../../../../core/records/field.ts";
+import type { Holder } from "../../../../core/records/json/json_scan.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { valueDepthMax } from "../limits.ts";
 import type { Schema } from "../message_codec.ts";
@@ -95,9 +96,17 @@ function runtimePattern(source: string, flags: string): RegExp {
   }
 }
 
-function requireShallow(value: object, depth: number): void {
+function requireShallow(value: Holder, depth: number): void {
   if (depth >= valueDepthMax) throw tooDeep();
-  for (const each of Array.isArray(value) ? value : Object.values(value)) {
+  if (Array.isArray(value)) {
+    for (const each of value) {
+      if (isObject(each)) requireShallow(each, depth + 1);
+    }
+    return;
+  }
+  // `Object.values` would make an array for each object.
+  for (const name in value) {
+    const each = value[name];
     if (isObject(each)) requireShallow(each, depth + 1);
   }
 }
