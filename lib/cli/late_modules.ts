@@ -53,6 +53,7 @@ void (() => [
   import("../connectors/shared/formats/avro/container.ts"),
   import("../connectors/shared/formats/avro/messages.ts"),
   import("../connectors/shared/formats/excel/workbook.ts"),
+  import("../connectors/shared/formats/json_schema/files.ts"),
   import("../connectors/shared/formats/json_schema/messages.ts"),
   import("../connectors/shared/formats/json_schema/validator.ts"),
   import("../connectors/shared/formats/parquet/format.ts"),

@@ -6,6 +6,7 @@ import { InvalidJson } from "../misfit.ts";
 import { jsonSchemaColumns } from "./columns.ts";
 import { bundleOf, documentsOf } from "./linker.ts";
 
+const files = new URL("./files.ts", import.meta.url);
 const validator = new URL("./validator.ts", import.meta.url);
 
 export const format: MessageFormat = {
@@ -25,7 +26,7 @@ export const format: MessageFormat = {
       schema.references.size === 0 ? schema.text : textWithReferences(schema),
     ),
   async withFiles(text, read) {
-    return (await import(validator.href)).withFiles(text, read);
+    return (await import(files.href)).withFiles(text, read);
   },
   async encoder(schema) {
     const validate = await loadValidator(schema);

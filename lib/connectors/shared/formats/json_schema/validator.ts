@@ -16,8 +16,6 @@ import { rulesOf2019 } from "./keywords.ts";
 import { documentsOf, linked } from "./linker.ts";
 import { metaSchema } from "./meta_schemas.ts";
 
-export { withFiles } from "./files.ts";
-
 /** Throws InvalidSchema. The result throws a Misfit. */
 export function validatorOf(schema: Schema): (json: Uint8Array) => void {
   const values = new ExactValues();
