@@ -4,7 +4,7 @@
  */
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
 import { PassingMap } from "../lib/base/passing_map.ts";
-import { drawnKeysSuffix } from "../lib/core/records/drawn_keys.ts";
+import { batchIdOf } from "../lib/core/records/drawn_keys.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
@@ -226,7 +226,7 @@ export class PushLedger {
     if (!this.hasUnsent) this.#onAllSent();
     if (batch.left === 0) return this.next(max, bytesMax, sharedMax);
     const isDrawn = batch.pushes.every(({ kind }) => kind === "drawn");
-    const batchId = `${++this.#count}${isDrawn ? drawnKeysSuffix : ""}`;
+    const batchId = batchIdOf(++this.#count, isDrawn);
     this.#batches.set(batchId, batch);
     return { batchId, records: batch.records };
   }

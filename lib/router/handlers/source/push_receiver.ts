@@ -11,7 +11,7 @@ import { inTime } from "../../../base/pause.ts";
 import { freshPartitionMin } from "../../../core/limits.ts";
 import { releaseBytes } from "../../../core/net/runtime/release_bytes.ts";
 import { tooManyWait } from "../../../core/flow/failure.ts";
-import { drawnKeysSuffix } from "../../../core/records/drawn_keys.ts";
+import { hasDrawnKeys } from "../../../core/records/drawn_keys.ts";
 import type { SourceListener } from "../../../core/flow/admission/source_listener.ts";
 import type { SourceSession } from "../../../core/flow/admission/source_session.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
@@ -150,7 +150,7 @@ export class PushReceiver implements SourceListener {
   };
 
   hasDrawnKeys(batchId: string): boolean {
-    return batchId.endsWith(drawnKeysSuffix);
+    return hasDrawnKeys(batchId);
   }
 
   readable: SourceListener["readable"] = () => this.#wake();
