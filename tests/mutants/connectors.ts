@@ -219,6 +219,39 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "true",
   }],
 }, {
+  name: "an error in an array of results counts as written",
+  job: "lib/connectors/http/hidden_failure",
+  edits: [{
+    file: "lib/connectors/http/hidden_failure.ts",
+    from: 'encode("{[")',
+    to: 'encode("{")',
+  }],
+}, {
+  name: "the status error counts as written",
+  job: "lib/connectors/http/hidden_failure",
+  edits: [{
+    file: "lib/connectors/shared/http/failure_signs.ts",
+    from: "status=(error|fail",
+    to: "status=(fail",
+  }],
+}, {
+  name: "otlp repeats a request after a final code",
+  job: "integration/otlp/otlp",
+  filter: "a final code",
+  edits: [{
+    file: "lib/connectors/otlp/grpc_exporter.ts",
+    from: "final.has(error.code)",
+    to: "false",
+  }],
+}, {
+  name: "the last item of a JSON array is its first",
+  job: "integration/mysql/changes",
+  edits: [{
+    file: "lib/connectors/mysql/binlog/json_value.ts",
+    from: "length - 1 - Number(",
+    to: "0 * Number(",
+  }],
+}, {
   name: "paging ignores a list of links",
   job: "lib/connectors/file/stream_source",
   filter: "beside its rows",

@@ -8,6 +8,7 @@
  *   any                       unknown                 data      refused
  */
 import { list, optional, text } from "../shared/contract/option.ts";
+import { isFailureSign } from "../shared/http/failure_signs.ts";
 
 export const targetColumnsField = optional(
   list(text()),
@@ -23,16 +24,14 @@ const ofError =
 /** The fields of one object that reports a failure, and has no other value. Undefined for any other text. */
 export function errorFields(json: string): readonly string[] | undefined {
   try {
-    const all = Object.entries(JSON.parse(json)).filter(([, value]) =>
+    const answer = JSON.parse(json);
+    const envelope = answer.jsonrpc ? ["jsonrpc", "id"] : [];
+    const all = Object.entries(answer).filter(([name, value]) =>
+      !envelope.includes(name) &&
       !/^(null|""|\[\]|\{\})$/.test(JSON.stringify(value))
     );
     const isError = all.every(([name]) => ofError.test(name)) &&
-      all.some(([name, value]) =>
-        /^(error|fault)/i.test(name)
-          ? value
-          : /^((success|ok)=false|status=(error|fail\w*))$/i
-            .test(`${name}=${value}`)
-      );
+      all.some((member) => isFailureSign(...member));
     return isError ? all.map(([name]) => name) : undefined;
   } catch {
     return undefined;

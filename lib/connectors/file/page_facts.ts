@@ -7,7 +7,6 @@
  *   "paging": {"next": {"link": "?after=7"}}          the next page
  *   "has_more": true, or "cursor": "dXNl"             a sign of more rows
  *   "total": 250, or the header X-Total-Count: 250    a sign of more rows
- *   "gesamt": 250                                     a sign too, because 100 rows look like a full page
  *   "total": 100, "cursor": "dXNl"                    all rows have arrived
  */
 import type { JsonMember } from "../shared/formats/json_outline.ts";
@@ -43,7 +42,6 @@ const names = {
   position: /page|offset|next|prev|cursor|link|count|total|more|last|size/,
   paging:
     /(^|[._])(next|prev|previous|page|paging|pagination|links|offset|limit|has_more)($|[._])/,
-  noCount: /status|code|took|time|ms$|id$|year|version|limit|size|per_|max/,
 };
 
 /** `meta.nextPage` gives `meta.next_page`. */
@@ -168,7 +166,6 @@ export function signsOfMore(
 ): PageFact[] {
   const { pages, rows } = counts;
   const isWhole = hasTotal(facts, rows);
-  const mayBeFull = mayBeFullPage(facts, counts);
   // Many servers also give their last page a token.
   const isLast = isEmpty || facts.some((fact) => saysMore(fact) === false);
   return facts.filter((fact) => {
@@ -182,11 +179,9 @@ export function signsOfMore(
     if (names.next.test(name)) return !isLast;
     if (names.pages.test(name)) return count > pages;
     if (names.total.test(name) || names.count.test(name)) return count > rows;
-    if (names.token.test(name) || name === "offset" && Number.isNaN(count)) {
-      return !isLast && pages === 1 && !names.backwards.test(name);
-    }
-    return mayBeFull && count > rows && count < plausibleTotal &&
-      !names.noCount.test(name);
+    const isToken = names.token.test(name) ||
+      name === "offset" && Number.isNaN(count);
+    return isToken && !isLast && pages === 1 && !names.backwards.test(name);
   });
 }
 

@@ -105,22 +105,28 @@ function exportError(
   );
 }
 
-/** OTLP expects no success from a retry after these codes, but they do not say who is at fault. */
-const lasting: ReadonlySet<Code> = new Set([
+/** OTLP forbids a retry after these codes. */
+const final: ReadonlySet<Code> = new Set([
   Code.AlreadyExists,
   Code.FailedPrecondition,
   Code.Internal,
+  Code.Unknown,
+]);
+
+/** These codes can be about one record, or about all, as by the login, the address or the method. */
+const unexplained: ReadonlySet<Code> = new Set([
+  Code.Aborted,
   Code.NotFound,
   Code.PermissionDenied,
   Code.Unimplemented,
-  Code.Unknown,
 ]);
 
 function writeCode(error: ConveyorError): Code {
   if (error.code === Code.DeadlineExceeded) return error.code;
   const code = checkCode(error);
   if (error instanceof UnansweredError) return code;
-  if (lasting.has(error.code)) return unknownFault;
+  if (final.has(error.code)) return Code.InvalidArgument;
+  if (unexplained.has(error.code)) return unknownFault;
   // Without a delay, OTLP does not promise that a retry can pass. The request may exceed a whole quota.
   const mayLast = error.code === Code.ResourceExhausted &&
     code === Code.Unavailable && error.retryDelayMs === undefined;

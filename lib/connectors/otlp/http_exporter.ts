@@ -1,4 +1,5 @@
 /** Sends OTLP requests over HTTP, as protobuf or JSON. */
+import { Code } from "../../base/errors.ts";
 import type { WriteCall } from "../shared/contract/contract.ts";
 import {
   type Answer,
@@ -6,6 +7,7 @@ import {
   blamelessCode,
   codeOfAnswer,
   isAboutTransport,
+  isWebPage,
   refuseWebPage,
 } from "../shared/http/http_answer.ts";
 import { HttpClient, urlBelow } from "../shared/http/http_client.ts";
@@ -17,6 +19,9 @@ import { decode } from "./transcoding.ts";
 
 /** A request without items. Unlike an empty body, it is compressed. */
 const emptyResource = Uint8Array.of(0x0a, 0);
+
+/** OTLP forbids a retry after these statuses, and they concern neither the login, nor the address, nor the method. */
+const finalStatuses = [412, 417, 424, 428, 500];
 
 export function httpExporter(options: OtlpSinkOptions): Exporter {
   const client = new HttpClient(options, options.compression);
@@ -48,13 +53,19 @@ export function httpExporter(options: OtlpSinkOptions): Exporter {
     async send(signal, request, call) {
       const answer = await post(signal, request, call);
       if (!answer.ok) {
-        throw answerError(answer, codeOfAnswer(answer), wordsOf(answer));
+        throw answerError(answer, writeCode(answer), wordsOf(answer));
       }
       return bodyOf(answer, answers[signal], readAnswer) ??
         { rejected: 0, message: "" };
     },
     close: () => client.close(),
   };
+}
+
+/** A web page comes from a proxy, which does not know the records. */
+function writeCode(answer: Answer): Code {
+  const isFinal = finalStatuses.includes(answer.status) && !isWebPage(answer);
+  return isFinal ? Code.InvalidArgument : codeOfAnswer(answer);
 }
 
 function wordsOf(answer: Answer): string | undefined {

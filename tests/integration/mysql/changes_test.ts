@@ -146,11 +146,18 @@ testOnBoth("the source of changes", async (server, t) => {
         "set binlog_row_value_options = partial_json",
         `update j set v = json_remove(json_set(v, '$."b c"', 'short'), '$.a[1]', '$.z')`,
       );
-      const last = (await source.read()).at(-1)!;
-      assertEquals(
-        last.split('"after":')[1],
-        `{"id":1,"v":${await server.value("select v from j")}}}`,
+      const assertLast = async () =>
+        assertEquals(
+          (await source.read()).at(-1)!.split('"after":')[1],
+          `{"id":1,"v":${await server.value("select v from j")}}}`,
+        );
+      await assertLast();
+      await server.query(
+        `update j set v = json_set(v, '$.a', json_array(1, 2, json_array(3, 4), 5))`,
+        `update j set v = json_replace(v, '$.a[last-1][last]', 6, '$.a[last]', 7)`,
+        `update j set v = json_set(json_remove(v, '$.a[last - 2]'), '$.a[last-9]', 8)`,
       );
+      await assertLast();
       if (
         (await server.value("select version()")).startsWith("8.0")
       ) return;

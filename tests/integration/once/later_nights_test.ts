@@ -2,6 +2,7 @@
 import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
+import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -110,6 +111,22 @@ Deno.test("another program may collect the file of a finished run", async () => 
     folder.move("out.jsonl", "collected");
     assertEquals(folder.ids("collected"), [id]);
   }
+});
+
+Deno.test("an error with the status 200 is a dead letter, whose replay has a condition", async () => {
+  let answer: object = { status: "error", message: "Expired" }, requests = 0;
+  await using api = new LoopbackApi(() => {
+    requests++;
+    return Response.json(answer);
+  });
+  using folder = new Nights().write("orders.ndjson", rows(1));
+  const send = { connector: { http: { url: api.url } } };
+  folder.pipeline({ read: file("orders.ndjson"), send });
+  const advice = /To replay them, if .* server lacks them: conveyor (.*)/;
+  const [, replay] = advice.exec(await folder.ends(1))!;
+  answer = { status: "ok" };
+  await folder.ends(0, replay);
+  assertEquals(requests, 2);
 });
 
 const count = 3_000;

@@ -158,14 +158,21 @@ Deno.test("otlp sink decides by the HTTP status who is at fault", async () => {
 
   const failing = (status: number, headers = {}) => () =>
     Response.json({ code: 3, message: "why" }, { status, headers });
-  answer = failing(400);
-  assertMatch((await sink.write([request]))[0]!, /answered 400: why$/);
+  for (const status of [400, 412, 500]) {
+    answer = failing(status);
+    assertMatch(
+      (await sink.write([request]))[0]!,
+      RegExp(`answered ${status}: why$`),
+    );
+  }
+  answer = () => new Response("<html>", { status: 500 });
+  await rejection(sink.write([request]), Code.Aborted);
   for (
     const [code, ...statuses] of [
       [Code.Unavailable, 429, 503],
       [Code.DeadlineExceeded, 502, 504],
       [Code.FailedPrecondition, 401],
-      [Code.Aborted, 403, 404, 500],
+      [Code.Aborted, 403, 404, 405, 415, 501],
     ] as const
   ) {
     for (const status of statuses) {

@@ -83,6 +83,38 @@ Deno.test("otlp sink suspects a record after RESOURCE_EXHAUSTED only if the serv
   await rejection(sink.write(["x1"]), Code.Unavailable);
 });
 
+Deno.test("otlp sink refuses only the record at which its server gives a final code", async () => {
+  let code: Code, requests = 0;
+  await using server = new RpcServer({}, () => {});
+  server.add<
+    { export: { request: Uint8Array; response: Uint8Array; kind: "unary" } }
+  >({ name: serviceNames.logs, methods: { export: exportMethod("logs") } }, {
+    export: () => {
+      if (requests++ % 2 === 0) throw new ConveyorError(code, "too large");
+      return new Uint8Array(0);
+    },
+  });
+  const listen = `127.0.0.1:${freePort()}`;
+  await server.listen(listen, "listen");
+  await using sink = await openSink(
+    sinkDriver,
+    optionsOf(otlpSink, { url: `http://${listen}`, signal: "logs" }),
+  );
+  for (
+    code of [
+      Code.FailedPrecondition,
+      Code.AlreadyExists,
+      Code.Internal,
+      Code.Unknown,
+    ]
+  ) {
+    assertMatch((await sink.write(["x1", "x2"])).join(), /too large,ok$/);
+  }
+  assertEquals(requests, 8);
+  code = Code.PermissionDenied;
+  await rejection(sink.write(["x1"]), Code.Aborted);
+});
+
 Deno.test("otlp check refuses a gRPC server without any signal", async () => {
   await using server = new RpcServer({}, () => {});
   const listen = `127.0.0.1:${freePort()}`;

@@ -8,6 +8,9 @@ import { shellWord } from "../../../base/option_words.ts";
 import { shownId } from "../../../pipelines/plan/shown_ids.ts";
 import { configPieces } from "../../../core/topology/config_references.ts";
 
+const storedNote =
+  "The server has answered with a status of success, so it may have stored these records. A replay would repeat those";
+
 export interface Run {
   readonly plan: Plan;
   /** The file of the pipeline. */
@@ -22,14 +25,20 @@ export interface ReplayFacts {
   /** True if it may overwrite newer data, so that it needs `--force`. */
   readonly overwrites: boolean;
   readonly overwritesFromSource: boolean;
+  /** True if a server may have stored a record, so that it would get a repeat. */
+  readonly mayBeStored: boolean;
 }
 
 /** `file` has the dead letters. With a data directory it is the name for an export. */
 export function letterSteps(
   { plan, path, flags }: Run,
   file: string,
-  { mayStartLate, overwrites, overwritesFromSource }: ReplayFacts,
+  facts: ReplayFacts,
 ): readonly string[] {
+  const { mayStartLate, overwrites, overwritesFromSource } = facts;
+  const doubt = facts.mayBeStored
+    ? ", if you have seen that the server lacks them"
+    : "";
   const given = (name: string) => flagWords(name, flags.text(name));
   const once = [
     ...["once", pathWord(path), ...given("pipeline"), ...given("wait")],
@@ -44,8 +53,9 @@ export function letterSteps(
     ? ["letters replay", ...place, ...flagWords("file", path), ...given("wait")]
     : once;
   return [
+    facts.mayBeStored && storedNote,
     hasDirectory && step("list them", "letters list", ...place),
-    replayStep("replay them", replay, overwrites),
+    replayStep(`replay them${doubt}`, replay, overwrites),
     mayStartLate && replayStep(
       "send them through a corrected earlier stage, and to all sinks again",
       [...replay, "--from-source"],
@@ -54,11 +64,11 @@ export function letterSteps(
     ...hasDirectory
       ? [
         step("correct them in a file", "letters export", file, ...place),
-        replayStep("replay that file", once, overwrites),
+        replayStep(`replay that file${doubt}`, once, overwrites),
         step("discard them", "letters discard", ...place, "--yes"),
       ]
       : [],
-  ].filter((line) => line !== false);
+  ].filter((line) => typeof line === "string");
 }
 
 export function gapSteps({ plan, flags }: Run): readonly string[] {

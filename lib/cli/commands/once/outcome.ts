@@ -1,4 +1,5 @@
 /** Sums up a run, and saves the dead letters that no data directory keeps. */
+import { letters as letterTexts } from "../../../base/released_texts.ts";
 import { asConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { optionStyle } from "../../../base/option_words.ts";
 import type { TableRows } from "../../../connectors/shared/contract/snapshot.ts";
@@ -122,6 +123,7 @@ async function surveyOf({ plan, letters }: EndedRun) {
     mayStartLate: false,
     overwrites: false,
     overwritesFromSource: false,
+    mayBeStored: false,
   };
   const harmAtStage = letterHarms(plan, false);
   const harmFromSource = letterHarms(plan, true);
@@ -132,6 +134,7 @@ async function surveyOf({ plan, letters }: EndedRun) {
       record: recordCodec.decode(letter.record),
     });
     facts.mayStartLate ||= !!letter.sourceRecord && !hasOneWay(plan, letter);
+    facts.mayBeStored ||= letterTexts.mayBeStored.test(letter.errorMessage);
     facts.overwrites ||= !!harmAtStage(letter);
     facts.overwritesFromSource ||= !!harmFromSource(letter);
   }

@@ -29,7 +29,8 @@ interface Container {
 type Node = Stored | Container;
 
 const edit = { replace: 0, insert: 1, remove: 2 };
-const pathStep = /\[(\d+)\]|\.("(?:[^"\\]|\\.)*"|[^.[]+)/gsy;
+const pathStep =
+  /\[(\d+|last(?:\s*-\s*\d+)?)\]|\.("(?:[^"\\]|\\.)*"|[^.[]+)/gsy;
 /** No value prints more characters for each of its bytes. Damaged offsets could repeat a value without end. */
 const growthMax = 16;
 
@@ -88,7 +89,7 @@ function edited(root: Node, edits: Bytes): Container {
   let parent = top;
   for (const [n, [, index, name]] of steps.entries()) {
     const { keys, items } = parent, key = name ? keyOf(name) : undefined;
-    const at = key && keys ? placeOf(key, keys) : Number(index);
+    const at = key && keys ? placeOf(key, keys) : indexOf(index, items);
     const isThere = at < items.length && (!key || order(keys![at]!, key) === 0);
     const isLast = n === steps.length - 1;
     const inserts = isLast && kind === edit.insert;
@@ -103,6 +104,12 @@ function edited(root: Node, edits: Bytes): Container {
   }
   if (steps.length === 0) throw new UnknownInBinlog("an edit of the JSON root");
   return top;
+}
+
+/** `last-2` counts from the end, and stops at the first item. */
+function indexOf(step = "", { length }: readonly Node[]): number {
+  if (!step.startsWith("last")) return Number(step);
+  return Math.max(0, length - 1 - Number(step.split("-")[1] ?? 0));
 }
 
 function keyOf(name: string): Bytes {

@@ -17,3 +17,18 @@ Deno.test("an error in JSON may replace only a target that has its fields", () =
   assertEquals(verdicts(down, ["id", "area"]), [false, false]);
   assertEquals(verdicts(down), [true, false]);
 });
+
+Deno.test("errorFields() knows the signs that a sink knows", () => {
+  const answers = [
+    '{"jsonrpc":"2.0","id":1,"error":{"code":1}}',
+    '{"errors":{"key":"expired"}}',
+    '{"id":1,"error":"x"}',
+    '{"error_code":"0","message":"done"}',
+  ];
+  assertEquals(answers.map(errorFields), [
+    ["error"],
+    ["errors"],
+    undefined,
+    undefined,
+  ]);
+});

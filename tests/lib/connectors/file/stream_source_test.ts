@@ -293,7 +293,7 @@ Deno.test("a download follows a link beside its rows, or shows what suggests mor
     [{ "@odata.nextLink": "/b" }, followed],
     [{ links: [{ ...next, method: "POST" }] }, /more rows.*links.next/],
     [{ numberMatched: 25 }, /more rows than these 10.*numberMatched: 25/],
-    [{ gesamt: 25, status: 200 }, /more rows.*has gesamt: 25\./],
+    [{ revenue: 48211 }, /Beside its 10 rows, it has revenue: 48211/],
     [{ meta: { totalPages: 3 } }, /more rows.*totalPages: 3/],
     [{ offset: "secret", count: 10 }, /more rows.*has offset\./],
     [{ isLast: false }, /more rows.*isLast: false/],

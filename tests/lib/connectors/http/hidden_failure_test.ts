@@ -23,6 +23,29 @@ Deno.test("hiddenFailureOf() names a failure behind a status of success", () => 
         '"ok": false, "error": "x"',
         '{"ok":false}',
       ],
+      [
+        200,
+        '{"status":"error","message":"Expired"}',
+        '"status": "error", "message": "Expired"',
+      ],
+      [200, '{"error":"x","token":"t"}', '"error": "x"'],
+      [200, '{"errors":{"id":["taken"]}}', '"errors": {"id":["taken"]}'],
+      [
+        200,
+        '{"jsonrpc":"2.0","id":1,"error":{"code":1}}',
+        '"error": {"code":1}',
+      ],
+      [200, '[{"success":true},null,{"success":false}]', '"success": false'],
+      [
+        200,
+        '{"error":null,"errors":{},"errorCode":"0","error_message":"OK"}',
+        undefined,
+      ],
+      [200, '{"success":true,"failed":0,"errors":0}', undefined],
+      [201, '{"status":"failed"}', undefined, '{"job":{"status":"failed"}}'],
+      [201, '[{"ok":false}]', undefined, '{"ok":true}\n{"ok":false}\n'],
+      [201, '{"status":"failed"}', undefined, "id=1&status=failed"],
+      [200, '{"status":"error"}', '"status": "error"', "id=1&status=failed"],
       [200, "\n<!DOCTYPE html>", "a web page"],
     ] as const
   ) {
