@@ -14,6 +14,8 @@ export interface SiteOptions {
   readonly home?: string | undefined;
   /** More flags of each router. */
   readonly flags?: readonly string[];
+  /** The time for a router to become ready. @default one minute */
+  readonly startMs?: number;
   /** More variables of the router with this index. */
   readonly env?: (at: number) => Record<string, string>;
 }
@@ -58,7 +60,7 @@ export class Site implements AsyncDisposable {
         routers.map(({ id }) => this.#pods.readiness(id)),
       );
       return answers.every((answer) => answer === "ready\n");
-    }).catch((cause) => {
+    }, { stallMs: this.#options.startMs ?? 60_000 }).catch((cause) => {
       throw new Error(`Routers are not ready: ${answers}`, { cause });
     });
   }

@@ -60,6 +60,8 @@ export class Ledger {
   /** The latest row of each key at each sink. */
   readonly #latest = new Map<string, Row>();
   #keySet = 0;
+  /** True from a reset until all orders are settled. Its progress is stored only behind the records in flight. */
+  #isRewinding = false;
 
   constructor(features: Features) {
     this.#features = features;
@@ -99,8 +101,9 @@ export class Ledger {
 
   /** Notes the orders that have become settled. */
   look(nowMs: number): void {
+    this.#isRewinding &&= this.orders.some(isOpen);
     for (const order of this.orders) {
-      if (!order.isAcked || order.tallies.some(isOwed)) return;
+      if (this.#isRewinding || isOpen(order)) return;
       order.settledAtMs ??= nowMs;
     }
   }
@@ -128,10 +131,11 @@ export class Ledger {
     ];
   }
 
-  /** A process has stopped cleanly. Of a source service, it stores only the position of the oldest waiting record. */
+  /** A process has stopped cleanly. Of a source service or an open reset, it stores only the oldest position. */
   stopped(): void {
     const { source, ways } = this.#features;
-    if (source === "pulled" && !ways.includes("buffer")) {
+    const isService = source === "pulled" && !ways.includes("buffer");
+    if (isService || this.#isRewinding) {
       this.orders.filter((it) => it.settledAtMs === undefined)
         .forEach(allowRepeat);
     }
@@ -180,6 +184,7 @@ export class Ledger {
 
   /** The buffer sends all that it keeps to this sink again. */
   reset(sink: string, nowMs: number): void {
+    this.#isRewinding = true;
     for (const order of this.orders) {
       const tallies = order.first || this.#isKeptFrom(sink, order.row)
         ? []
@@ -223,6 +228,10 @@ export class Ledger {
 export function listed(fault: string, cases: readonly string[]): string[] {
   if (cases.length === 0) return [];
   return [`${fault} (${cases.length}): ${cases.slice(0, 4).join("; ")}`];
+}
+
+function isOpen({ isAcked, tallies }: Order): boolean {
+  return !isAcked || tallies.some(isOwed);
 }
 
 function isOwed({ got, least }: Tally): boolean {

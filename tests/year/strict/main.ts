@@ -51,7 +51,8 @@ async function failuresOf(
     });
     if (flags.log) console.log(log.join("\n"));
     if (failures.length === 0 || !isVoid) return failures;
-    console.log("A router has lost its lease, so the season has no verdict");
+    console.log("A router has lost its lease, so these lines have no verdict:");
+    for (const failure of failures) report(plan.place, failure);
   }
   return undefined;
 }

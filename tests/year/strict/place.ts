@@ -17,6 +17,11 @@ import { WrongClock } from "./wrong_clock.ts";
 /** A stop beside a sink that is down takes this time. */
 export const drainMs = 4_000;
 
+/** Longer than most stalls of a busy machine. */
+const leaseMs = 10_000;
+/** On a crowded machine, a start can take over a minute. */
+const startMs = 300_000;
+
 /** A router or the sidecar. */
 export interface Member {
   stop(): Promise<void>;
@@ -55,7 +60,8 @@ export class Place {
     ]));
     const site = this.site = stack.use(
       new Site(count, {
-        flags: ["--drain-timeout-ms", `${drainMs}`],
+        flags: ["--drain-timeout-ms", `${drainMs}`, "--lease-ms", `${leaseMs}`],
+        startMs,
         env: (at) => ({
           ...this.clock.env,
           ...Object.fromEntries(
@@ -135,7 +141,9 @@ export class Place {
       start: () => {
         process = new ServerProcess(args, options);
         this.site.watch(process);
-        return until(() => isReady(`http://127.0.0.1:${http}/readyz`));
+        return until(() => isReady(`http://127.0.0.1:${http}/readyz`), {
+          stallMs: startMs,
+        });
       },
     };
   }

@@ -30,7 +30,9 @@ export interface Outcome {
   readonly log: readonly string[];
 }
 
-const leaseEnds = /Lease ended|Lease given up|lost its lease|Registration lost/;
+/** A router logs these when it cannot reach its cluster in time. */
+const leaseEnds =
+  /Lease ended|Lease given up|lost its lease|Registration lost|will be repeated/;
 
 export async function playSeason(
   plan: SeasonPlan,
