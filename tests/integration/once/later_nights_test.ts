@@ -5,6 +5,8 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { minioMissing, MinioServer } from "../../fixtures/servers/minio.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 const file = (path: string, more = {}) => ({
@@ -84,6 +86,33 @@ for (const [way, write] of Object.entries(exports)) {
     assertEquals(folder.ids(), [3, 1, 2, 4]);
   });
 }
+
+testOrSkip(
+  minioMissing,
+  "an object that is exported again is not added twice",
+  async () => {
+    await using minio = await MinioServer.start();
+    await minio.ask("PUT", "lake");
+    using folder = new Nights();
+    const s3 = { endpoint: minio.url, bucket: "lake", ...minio.keys };
+    const put = async (key: string, ...ids: number[]) => {
+      const out = { connector: { s3: { ...s3, key, replace: true } } };
+      folder.write("in.jsonl", rows(...ids)).pipeline({
+        read: file("in.jsonl"),
+        out,
+      });
+      await folder.ends(0, "once p.yaml");
+      folder.pipeline({ read: { connector: { s3 } }, out: file("out.jsonl") });
+    };
+    for (const id of [1, 2]) {
+      await put(`${id}.jsonl`, id);
+      await folder.ends(0);
+    }
+    await put("1.jsonl", 1, 3);
+    assertMatch(await folder.ends(78), /"1.jsonl" was written again/);
+    assertEquals(folder.ids(), [1, 2]);
+  },
+);
 
 Deno.test("behind a buffer a new export is refused too, and dedupe allows it", async () => {
   using folder = new Nights();
