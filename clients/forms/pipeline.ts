@@ -486,7 +486,7 @@ export type PipelineConnector = {
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | "container" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. A byte order mark overrides it. Default: `utf-8`. */
     encoding?: string | undefined;
-    /** Lines to skip at the start, such as a title above the header. @default 0 */
+    /** Lines to skip at the start. With 0, a title is detected. @default 0 */
     skip_lines?: number | `\${${string}}` | undefined;
     /** Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs. Default: by the header. */
     delimiter?: string | undefined;
@@ -494,6 +494,8 @@ export type PipelineConnector = {
     quote_escape?: "quote" | "backslash" | undefined;
     /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
     columns?: ReadonlyArray<string> | undefined;
+    /** The header may look like data, as `city,0` does. Default: `false`. */
+    trust_header?: boolean | undefined;
     /** A row of CSV or TSV may have fewer fields than the header. Its last columns are then NULL. Default: `false`. */
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
@@ -666,7 +668,7 @@ export type PipelineConnector = {
     format?: "raw" | "json" | "form" | "jsonl" | "csv" | "tsv" | "text" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. A byte order mark overrides it. Default: `utf-8`. */
     encoding?: string | undefined;
-    /** Lines to skip at the start, such as a title above the header. @default 0 */
+    /** Lines to skip at the start. With 0, a title is detected. @default 0 */
     skip_lines?: number | `\${${string}}` | undefined;
     /** Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs. Default: by the header. */
     delimiter?: string | undefined;
@@ -674,6 +676,8 @@ export type PipelineConnector = {
     quote_escape?: "quote" | "backslash" | undefined;
     /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
     columns?: ReadonlyArray<string> | undefined;
+    /** The header may look like data, as `city,0` does. Default: `false`. */
+    trust_header?: boolean | undefined;
     /** A row of CSV or TSV may have fewer fields than the header. Its last columns are then NULL. Default: `false`. */
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
@@ -1961,7 +1965,7 @@ export type PipelineConnector = {
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. A byte order mark overrides it. Default: `utf-8`. */
     encoding?: string | undefined;
-    /** Lines to skip at the start, such as a title above the header. @default 0 */
+    /** Lines to skip at the start. With 0, a title is detected. @default 0 */
     skip_lines?: number | `\${${string}}` | undefined;
     /** Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs. Default: by the header. */
     delimiter?: string | undefined;
@@ -1969,6 +1973,8 @@ export type PipelineConnector = {
     quote_escape?: "quote" | "backslash" | undefined;
     /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
     columns?: ReadonlyArray<string> | undefined;
+    /** The header may look like data, as `city,0` does. Default: `false`. */
+    trust_header?: boolean | undefined;
     /** A row of CSV or TSV may have fewer fields than the header. Its last columns are then NULL. Default: `false`. */
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */

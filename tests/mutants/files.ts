@@ -119,6 +119,87 @@ export const fileMutants: readonly Mutant[] = [{
   job: "lib/connectors/shared/formats/table_warnings",
   filter: "looks like data",
 }, {
+  name: "files: merged texts stay in their first row",
+  edits: [{
+    file: "lib/connectors/shared/formats/excel/sheet_table.ts",
+    from: "this.#merges.filled(row)",
+    to: "row",
+  }],
+  job: "lib/connectors/shared/formats/excel/merges",
+  filter: "a merged text",
+}, {
+  name: "files: a row of totals is stored",
+  edits: [{
+    file: "lib/connectors/shared/formats/table_warnings.ts",
+    from: "hasSum || this.isTotal(cells)",
+    to: "hasSum",
+  }],
+  job: "lib/connectors/shared/formats/table_warnings",
+  filter: "label and the sum",
+}, {
+  name: "files: a restart forgets the sums above a total",
+  edits: [{
+    file: "lib/connectors/shared/formats/line_rows.ts",
+    from: "else parser.addEarlier?.(line);",
+    to: "",
+  }],
+  job: "lib/connectors/shared/formats/table_warnings",
+  filter: "label and the sum",
+}, {
+  name: "files: a hidden sheet needs a choice",
+  edits: [{
+    file: "lib/connectors/shared/formats/excel/workbook.ts",
+    from: "visible.length === 1",
+    to: "false",
+  }],
+  job: "lib/connectors/shared/formats/excel/workbook",
+  filter: "a hidden sheet",
+}, {
+  name: "files: a header with numbers cannot be confirmed",
+  edits: [{
+    file: "lib/connectors/shared/formats/csv_top.ts",
+    from: "options.trust_header || ",
+    to: "",
+  }],
+  job: "lib/connectors/shared/formats/table_warnings",
+  filter: "trust_header",
+}, {
+  name: "files: a header of two lines becomes a title",
+  edits: [{
+    file: "lib/connectors/shared/formats/title_skip.ts",
+    from: "end.line === line && !!fault",
+    to: "true",
+  }],
+  job: "lib/connectors/shared/formats/row_reader",
+  filter: "for a title",
+}, {
+  name: "files: a fraction without a leading zero is its own twin",
+  edits: [{
+    file: "lib/connectors/shared/formats/cells/readings.ts",
+    from: "short !== value && all.has(short)",
+    to: "all.has(short)",
+  }],
+  job: "lib/connectors/shared/formats/cells/readings",
+  filter: "one reading",
+}, {
+  name: "files: a wrong encoding gets the advice to append",
+  edits: [{
+    file: "lib/cli/commands/copy/copy_error.ts",
+    from: "blamesEncoding(reason))",
+    to: "false)",
+  }],
+  job: "integration/formats/refused_files",
+  filter: "windows-1252",
+}, {
+  name: "files: exact decimals become doubles in Parquet",
+  edits: [{
+    file: "lib/connectors/shared/formats/parquet/row_sample.ts",
+    from: "if (exact) return exact;",
+    to: "",
+  }],
+  job: "integration/formats/source_types",
+  filter: "without a precision",
+}, {
   name: "files: a repeated header is stored",
   edits: [{
     file: "lib/connectors/shared/formats/header_faults.ts",

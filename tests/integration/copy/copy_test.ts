@@ -114,7 +114,7 @@ testOrSkip(
 
 testOrSkip(
   postgresMissing,
-  "copy names a numeric without a precision that becomes a double, and a type keeps it exact",
+  "copy keeps a numeric without a precision exact in Parquet, and names one that becomes a double",
   async () => {
     await using server = await PostgresServer.start();
     using folder = new CopyFolder({ PG_URL: server.url });
@@ -129,21 +129,23 @@ testOrSkip(
     );
     const plain = await folder.sh(
       `${copy} a.parquet --table bills\nconveyor copy a.parquet -`,
-      0,
-      named,
     );
+    assert(!plain.stderr.includes("doubles"), plain.stderr);
     assertEquals(
       plain.stdout,
       '{"id":1,"total":0.1,"wide":12345678901234567890.5}\n{"id":2,"total":0.2,"wide":0.5}\n',
     );
 
     const exact = await folder.sh(
-      `${copy} b.parquet --table bills --types 'total: "decimal(10,2)"'
+      `conveyor copy a.parquet "$PG_URL" --into plain
+      ${copy} b.parquet --table bills --types 'total: "decimal(10,2)"'
       conveyor copy b.parquet "$PG_URL" --into exact`,
     );
     assert(!exact.stderr.includes("doubles"), exact.stderr);
     const [sum] = await server.sql`select sum(total)::text from exact`;
     assertEquals(sum, { sum: "0.30" });
+    const [own] = await server.sql`select sum(total)::text from plain`;
+    assertEquals(own, { sum: "0.3" });
   },
 );
 

@@ -180,7 +180,7 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
   await folder.sh(`${line} --append --replay ${file}`);
   assertEquals(folder.rows("shop.db", "select n from n"), [[1], [2]]);
 
-  folder.write("t.csv", "Sales of May\nid,n\n1,2\n");
+  folder.write("t.csv", "Sales of May\nid, n\n1, 2\n");
   const titled = "conveyor copy t.csv shop.db --append --types auto";
   await folder.sh(titled, 1, /--skip-lines 1\n.*and copy again\n$/);
   await folder.sh(`${titled} --skip-lines 1 --types 'n: text'`);

@@ -29,7 +29,7 @@ const files = [
   [
     "a.csv",
     Buffer.from("town\nK\xf6ln\n", "latin1"),
-    /--encoding/,
+    /--encoding windows-1252(?![^]*--append)/,
     "--encoding windows-1252",
   ],
   [
@@ -73,6 +73,26 @@ for (const [name, bytes, cause, flags] of files) {
     assertEquals(folder.lines("out.jsonl"), ['{"town":"Köln"}']);
   });
 }
+
+Deno.test("a header with a number needs one flag", async () => {
+  using folder = new CopyFolder().write("a.csv", "city,0\nLeeds,12\n");
+  const step = /If it is the header, set --read 'trust_header: true'/;
+  const line = "copy a.csv out.jsonl";
+  await mend(folder, line, step, "--read", "trust_header: true");
+  assertEquals(folder.lines("out.jsonl"), ['{"city":"Leeds","0":12}']);
+});
+
+Deno.test("a row of totals reaches a table only by a replay", async () => {
+  using folder = new CopyFolder().write("a.csv", "a,n\nx,20\ny,5\nTotal,25\n");
+  const sum = () => folder.rows("a.db", "select sum(n) from a");
+  const refused = await conveyor(folder, "copy a.csv a.db");
+  assertMatch(refused.stderr, /line 4 is a total[^]*With --append/);
+  const { stderr } = await conveyor(folder, "copy a.csv a.db --append");
+  assertEquals(sum(), [[25]]);
+  const [replay] = /--replay \S+/.exec(stderr)!;
+  await conveyor(folder, `copy a.csv a.db --append ${replay}`);
+  assertEquals(sum(), [[50]]);
+});
 
 Deno.test("a download with further rows appends nothing until pages is set", async () => {
   await using api = Deno.serve(

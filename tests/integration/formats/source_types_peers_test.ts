@@ -137,7 +137,7 @@ testOrSkip(
           );
           assertEquals(
             after,
-            'STRUCT(id INTEGER, total DECIMAL(9,2), any_size DOUBLE, "at" TIMESTAMP WITH TIME ZONE, ends TIMESTAMP, "day" DATE, raw BLOB, doc JSON, unset BIGINT)',
+            'STRUCT(id INTEGER, total DECIMAL(9,2), any_size DECIMAL(38,2), "at" TIMESTAMP WITH TIME ZONE, ends TIMESTAMP, "day" DATE, raw BLOB, doc JSON, unset BIGINT)',
           );
           assertMatch(before, /^STRUCT\(id INTEGER, total DECIMAL\(9,2\)/);
           assertMatch(values, /1\.50.*00\.123456\+00.*infinity.*x00.*xFF/);

@@ -51,6 +51,25 @@ Deno.test("parquet sink takes the type of the source only for a value that keeps
     );
   }));
 
+Deno.test("parquet sink keeps a decimal without a precision exact, and widens its scale", () =>
+  inFolder(async (folder) => {
+    const cluster = new ClusterTypes(), stage = cluster.stage("out");
+    const fields = [["n", { kind: "bigDecimal" }]] as const;
+    await cluster.stage("in").types.announce({ kind: "object", fields });
+    const batches = [
+      [["1"], ["1"]],
+      [["0.10", "2"], ["0.10", "2.00"]],
+      [["0.125", "0.5"], ["0.125", "0.500"]],
+    ];
+    const rows = (values: string[]) => values.map((it) => `{"n":${it}}`);
+    for (const [given, stored] of batches) {
+      await write({ folder }, stage, rows(given!));
+      assertEquals(await takeRows(folder), rows(stored!));
+    }
+    const refusal = await write({ folder }, stage, rows(['"NaN"']));
+    assertMatch(refusal, /does not fit the Parquet schema/);
+  }));
+
 Deno.test("parquet sink refuses a time that nanoseconds cannot hold, and a sentence for bytes", () =>
   inFolder(async (folder) => {
     const fields = [

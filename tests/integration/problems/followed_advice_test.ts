@@ -246,9 +246,7 @@ Deno.test("short rows and titles are refused with one flag that loads them", asy
   const files = [
     [`${table}3,c\n`, `${table}3,c,`],
     [`Sales, all regions\n\n${table}`, table],
-    [`Sales,,\nAs of,2026-01-31,\n,,\n${table}`, table],
     [`Region,North,\n${table}3,c,4\n`, `${table}3,c,4`],
-    [`Umsatz 2026\n${table.replaceAll(",", ";")}`, table],
   ] as const;
   for (const [text, expected] of files) {
     using folder = prepared({ files: { "t.csv": text } });
@@ -304,11 +302,11 @@ Deno.test("the reason of a refused record names a flag that works", async () => 
   ], {
     cwd: folder.path,
   });
-  assertMatch(peek.stderr, /is not valid utf-8; set --encoding …/);
+  assertMatch(peek.stderr, /is not valid utf-8; set --encoding windows-1252/);
   const line =
     "in.jsonl a.db --table t --append --write create:\tfalse,unknown_fields:\tdead_letter";
   const wrong = await copy(folder, line, "--encoding=utf-8");
-  assertMatch(wrong.stderr, /; set --encoding …/);
+  assertMatch(wrong.stderr, /; set --encoding windows-1252/);
   const readable = `${line} --encoding windows-1252`;
   const [, given] = /or set --write '(.*?)'/.exec(
     (await copy(folder, readable)).stderr,

@@ -214,6 +214,12 @@ export const formatTrials: readonly Trial[] = [
       sheet(rowsXml(["a"], [1]).replace("<row><c><v>", `<row r="${n}"><c><v>`)),
     { words: "follows row" },
   ),
+  refused("sheetMergesMax", "a sheet", (n) => {
+    const merges = range(n).map((at) =>
+      `<mergeCell ref="A${at + 3}:A${at + 4}"/>`
+    );
+    return sheet(rowsXml(["a"], [1]) + merges.join(""));
+  }),
   refused("sheetColumnsMax", "a sheet", async (n) => {
     const row = await sheet(rowsXml(range(n).map((at) => `c${at}`), range(n)));
     assertEquals(Object.keys(JSON.parse(row)).length, n);

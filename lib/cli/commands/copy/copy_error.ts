@@ -6,6 +6,7 @@ import {
   type Address,
   variablesText,
 } from "../../../connectors/shared/contract/address.ts";
+import { blamesEncoding } from "../../../connectors/shared/formats/encoding.ts";
 import { flagWords } from "../once/next_steps.ts";
 import type { OnceResult } from "../once/run_once.ts";
 import type { CopyOptions } from "./copy.ts";
@@ -56,7 +57,7 @@ function variablesLine(ends: readonly Ends["from"][]): string {
 
 /** What to do about refused rows. A replay is only for a target that has the other rows: it cannot skip a title. */
 export function letterStep(
-  { read, refused, refused_file, replace }: OnceResult,
+  { read, refused, refused_file, replace, reasons }: OnceResult,
   given: CopyOptions,
 ): string {
   const isCall = optionStyle() === "call";
@@ -79,8 +80,9 @@ export function letterStep(
       flagWords("replay", refused_file).join(" ")
     }${force}`;
   }
-  // In place of `--replace`, it would add the rows to the old ones.
-  return given.replace
+  // In place of `--replace`, `--append` would add the rows to the old ones. With a wrong encoding, it would leave
+  // out each row with an accent.
+  return given.replace || reasons.some(({ reason }) => blamesEncoding(reason))
     ? again
     : `${again}. With ${worded("--append")}, the other rows are added anyway`;
 }

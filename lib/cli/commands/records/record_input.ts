@@ -298,6 +298,7 @@ function readOptions(
     encoding: encoding ?? base?.encoding,
     delimiter: delimiter ?? base?.delimiter,
     quote_escape: base?.quote_escape,
+    trust_header: base?.trust_header,
     skip_lines: integerFlag(flags, "skip-lines", 0) ?? base?.skip_lines ?? 0,
     columns: flags.text("columns")?.split(",") ?? base?.columns,
     records_at: path ?? base?.records_at,

@@ -25,6 +25,7 @@ import {
   integer,
   list,
   optional,
+  since,
   text,
   type ValuesOf,
 } from "../contract/option.ts";
@@ -58,7 +59,7 @@ export const readFields = {
   ),
   skip_lines: optional(
     integer(0, 1_000),
-    "Lines to skip at the start, such as a title above the header.",
+    "Lines to skip at the start. With 0, a title is detected.",
     { default: 0 },
   ),
   delimiter: optional(
@@ -77,6 +78,14 @@ export const readFields = {
     {
       unset: "the header",
     },
+  ),
+  trust_header: since(
+    13,
+    optional(
+      flag,
+      "The header may look like data, as `city,0` does.",
+      { unset: "`false`" },
+    ),
   ),
   short_rows: optional(
     flag,

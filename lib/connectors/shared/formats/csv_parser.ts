@@ -127,6 +127,11 @@ export class CsvParser implements LineParser {
     if (row.fields.count > fieldsMax) return this.#fail(row, openQuote);
   }
 
+  addEarlier(line: Line): void {
+    if (line.line <= this.#options.skip_lines) return;
+    this.#tableWarnings?.addEarlier(line, this.#dialect);
+  }
+
   addLong(text: string): void {
     if (this.#headerFault !== undefined) return;
     (this.#row ??= this.#newRow()).addLong(text);
@@ -181,6 +186,7 @@ export class CsvParser implements LineParser {
       return top.isSetOff = this.#tableWarnings!.isAfterGap = true;
     }
     this.#judgeTop(top, text);
+    if (line.byte <= this.#fromByte) this.addEarlier(line);
     return line.byte <= this.#fromByte;
   }
 
@@ -214,12 +220,13 @@ export class CsvParser implements LineParser {
     const hasEscapes = this.#tries > 0 ||
       this.#escape === "backslash" && bytesIn(line.text).includes(0x5c);
     if (hasEscapes) return false;
-    if (this.#tableWarnings!.mayBeHeader(line.text, this.#form.delimiter)) {
-      return false;
-    }
+    const warnings = this.#tableWarnings!;
+    if (warnings.mayBeHeader(line.text, this.#form.delimiter)) return false;
+    const texts = warnings.neededCells(line, this.#dialect, this.#form);
+    if (texts && warnings.isTotal(texts)) return false;
     const { lines } = this.#out;
     if (lines instanceof CsvBlock && lines.addLine(line.text, this.#form)) {
-      this.#tableWarnings!.addUsual(line, this.#dialect, this.#form);
+      if (texts) warnings.add(texts, line.line);
       this.#out.endLine!(line);
       return true;
     }
@@ -230,7 +237,7 @@ export class CsvParser implements LineParser {
       payload.length = before;
       return false;
     }
-    this.#tableWarnings!.addUsual(line, this.#dialect, this.#form);
+    if (texts) warnings.add(texts, line.line);
     this.#out.endRow(line, undefined, cells);
     return true;
   }
@@ -348,11 +355,11 @@ export class CsvParser implements LineParser {
     );
     if (unnamed >= 0) return unnamedFault(names, unnamed, this.#options);
     const fault = repeatFault(names, fields) ??
-      surplusFault(names, fields, this.#hasSurplus);
+      surplusFault(names, fields, this.#hasSurplus) ??
+      this.#tableWarnings!.add(fields.map((field) => field.trim()), end.line);
     if (fault !== undefined) return fault;
     const { lines } = this.#out;
     if (lines instanceof CsvBlock && lines.addFields(fields, emptyTexts)) {
-      this.#tableWarnings!.add(fields.map((field) => field.trim()), end.line);
       return void this.#out.endLine!(end);
     }
     let json = "";
@@ -365,7 +372,6 @@ export class CsvParser implements LineParser {
       const name = JSON.parse(this.#members[at]!.slice(0, -1));
       empty.push([name, !emptyTexts.has(at)]);
     }
-    this.#tableWarnings!.add(fields.map((field) => field.trim()), end.line);
     this.#out.payload.text(`{${json}}`);
     this.#out.endRow(end, undefined, cellMark(empty));
     return undefined;

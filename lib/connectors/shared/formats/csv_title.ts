@@ -95,7 +95,7 @@ function isHeaderAt(at: number, rows: readonly string[][]): boolean {
   const alike = below.filter((row) => row.length > 1 && end(row) <= end(names));
   const hasNumbers = names.some((name) => /^[\d\s.,:/+-]*\d$/.test(name));
   return filled(names) > Math.max(1, above) && !(hasNumbers && above > 1) &&
-    2 * alike.length > below.length;
+    (2 * alike.length > below.length || below.length === 0 && above === 1);
 }
 
 /**

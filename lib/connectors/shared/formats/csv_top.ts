@@ -46,7 +46,7 @@ export class CsvTop {
     const below = text === undefined
       ? undefined
       : row.values.map((cell) => cell.trim());
-    if (!isData(names, below)) return { hasSurplus };
+    if (options.trust_header || !isData(names, below)) return { hasSurplus };
     const fault = dataFault(names, line.line);
     return {
       fault: `follows a line that ${fault}`,

@@ -3,7 +3,8 @@ import { CsvFields, type Dialect } from "./csv_fields.ts";
 import type { RowForm } from "./csv_row.ts";
 import type { Line } from "./line.ts";
 import type { ByteRange, RowOutput } from "./row.ts";
-import { TableWarnings, totalLabels } from "./table_warnings.ts";
+import { TableWarnings } from "./table_warnings.ts";
+import { totalLabels } from "./total_rows.ts";
 
 const encoder = new TextEncoder();
 const labelStarts = new Set(
@@ -15,6 +16,9 @@ const labelStarts = new Set(
 export class CsvWarnings extends TableWarnings {
   /** The start of the first name, as a line has it. */
   readonly #firstName: Uint8Array;
+  readonly #fromByte: number;
+  /** An earlier row whose quote is open. */
+  #earlier: CsvFields | undefined;
 
   constructor(
     out: RowOutput,
@@ -25,22 +29,36 @@ export class CsvWarnings extends TableWarnings {
     super(out, names, !!header && fromByte < header.byte);
     const [start] = (names.find(Boolean) ?? "").split('"');
     this.#firstName = encoder.encode(start);
+    this.#fromByte = fromByte;
   }
 
-  /** Takes a row that `writeUsualRow` has accepted. */
-  addUsual(
+  /** The cells of a line that is a whole row. Undefined if the row is plainly data. */
+  neededCells(
     line: Line,
     dialect: Dialect,
     { delimiter, required }: RowForm,
-  ): void {
+  ): readonly string[] | undefined {
     const { text } = line;
     const isNeeded = this.needsRow || this.#mayBeTotal(text, delimiter) ||
       hasEmptyEnd(text, delimiter, Math.max(1, required - 2));
-    if (!isNeeded) return;
+    if (!isNeeded) return undefined;
     const fields = new CsvFields(dialect, "quote");
     fields.add(line.toString());
     fields.endLine("");
+    return fields.values.map((cell) => cell.trim());
+  }
+
+  /** Takes a line that an earlier read has passed on, so that a restart finds the same totals. */
+  addEarlier(line: Line, dialect: Dialect): void {
+    this.lacksRows = line.byte < this.#fromByte;
+    if (!this.needsRow) return;
+    const fields = this.#earlier ??= new CsvFields(dialect, "quote");
+    fields.add(line.toString());
+    if (fields.junk === undefined && !fields.endLine("\n")) return;
+    this.#earlier = undefined;
+    this.isRepeat = true;
     this.add(fields.values.map((cell) => cell.trim()), line.line);
+    this.isRepeat = false;
   }
 
   #mayBeTotal({ view, start, end }: ByteRange, delimiter: number): boolean {

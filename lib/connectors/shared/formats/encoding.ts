@@ -60,6 +60,20 @@ export function zeroByteFault(): string {
   }`;
 }
 
+/** Excel saves "CSV" in the encoding of its region, and the file does not name it. */
+export function encodingFault(encoding: string): string {
+  if (encoding !== "utf-8") {
+    return `is not valid ${encoding}; set ${optionText("source", "encoding")}`;
+  }
+  const western = optionText("source", "encoding", "windows-1252");
+  return `is not valid utf-8; set ${western} for Excel in Western Europe or the Americas, or name another encoding`;
+}
+
+/** True if the reason of a dead letter has an `encodingFault`. */
+export function blamesEncoding(reason: string): boolean {
+  return /\bis not valid \S+; set .*encoding/.test(reason);
+}
+
 /** For a look at the first bytes, which can end inside a character. */
 export function startText(
   start: Uint8Array,

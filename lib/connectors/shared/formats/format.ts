@@ -27,6 +27,8 @@ export interface ReadOptions {
   readonly titleLines?: number | undefined;
   /** For CSV: a row may end early. */
   readonly short_rows?: boolean | undefined;
+  /** For CSV or a sheet: a header may look like a row of data. */
+  readonly trust_header?: boolean | undefined;
   /** For CSV without a header. */
   readonly columns?: readonly string[] | undefined;
   /** For JSON: the names that lead to the array of records, with dots between them. */

@@ -52,8 +52,9 @@ function isUnlike(names: Cells, below: Cells, from: number): boolean {
 export function dataFault(names: Cells, line: number): string {
   const row = quote(names.slice(0, 80).join());
   return advised(`looks like data, and not like a header: ${row}`, [
-    ofSource("Name the columns with", "columns"),
-    ofSource("If it is the header, also set", "skip_lines", line),
+    ofSource("If it is the header, set", "trust_header", true),
+    ofSource("Otherwise name the columns with", "columns"),
+    ofSource("To rename a header, also set", "skip_lines", line),
   ]);
 }
 

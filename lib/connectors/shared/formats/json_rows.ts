@@ -8,6 +8,7 @@ import { decoderFor } from "../../../base/typed_text.ts";
 import { ByteWriter, viewOf } from "../../../core/records/byte_writer.ts";
 import { syntaxFault } from "../../../core/records/json/json_reader.ts";
 import { JsonFlag, scanJson } from "../../../core/records/json/json_scan.ts";
+import { encodingFault } from "./encoding.ts";
 import type { ReadOptions } from "./format.ts";
 import { withQuotedNonFinite } from "./json_non_finite.ts";
 import { JsonSplitter, type Pieces } from "./json_splitter.ts";
@@ -172,9 +173,7 @@ export class JsonRows implements FormatReader, Pieces {
       try {
         text = this.#decoder!.decode(bytesIn(raw));
       } catch {
-        return `is not valid ${this.#encoding}; set ${
-          optionText("source", "encoding")
-        }`;
+        return encodingFault(this.#encoding);
       }
       ({ view, length: end } = new ByteWriter().text(text));
       flags = scanJson(view, start = 0, end);

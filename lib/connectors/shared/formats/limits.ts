@@ -78,6 +78,8 @@ export const workbookFormatsMax = 4_000;
 /** Rows and columns of a sheet. A sheet with more is damaged. Stored cursors count with the rows, so that number must never change. */
 export const sheetRowsMax = 2 ** 24;
 export const sheetColumnsMax = 16_384;
+/** Ranges of a sheet that are merged across rows. A sheet with more is unreadable. */
+export const sheetMergesMax = 500_000;
 /** Characters in the cells of a sheet. A sheet whose shared texts make more is unreadable. */
 export const sheetTextCharsMax = 2 ** 31;
 

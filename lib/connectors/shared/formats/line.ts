@@ -47,6 +47,8 @@ export interface LineParser {
   readonly openQuote?: OpenQuote | undefined;
   /** Returns a position if the lines from there on must come again. */
   add(line: Line): Position | void;
+  /** Gets those lines before the start of a read that are in its first chunk. */
+  addEarlier?(line: Line): void;
   /** Gets the text of a line that is too long, in pieces. The line itself follows. */
   addLong?(text: string): void;
   /** Gives up waiting for the rest of an unfinished row. Returns a position as `add` does. */

@@ -61,7 +61,7 @@ export class LineRows implements FormatReader {
         this.#addRest(line, refuse);
       } else if (isNeeded(line.byte - 1, line.line)) {
         this.#back = parser.add(line);
-      }
+      } else parser.addEarlier?.(line);
       return !out.isFull && !this.#back;
     };
     const takeLong = parser.addLong && ((text: string): void => {

@@ -3,9 +3,9 @@
  * has an exact byte position, and invalid bytes cost only their own line. Valid UTF-8 is not decoded.
  */
 import { Buffer, isUtf8 } from "node:buffer";
-import { optionText } from "../../../base/option_words.ts";
 import { decoderFor } from "../../../base/typed_text.ts";
 import { ByteWriter, viewOf } from "../../../core/records/byte_writer.ts";
+import { encodingFault } from "./encoding.ts";
 import { lineBytesMax } from "./limits.ts";
 import { bytesIn, Line } from "./line.ts";
 import type { ByteRange, Position } from "./row.ts";
@@ -198,9 +198,7 @@ export class LineSplitter {
       } catch {
         const { encoding } = this.#decoder!;
         decoded.text(new TextDecoder(encoding).decode(bytesIn(line.raw)));
-        line.fault = `is not valid ${encoding}; set ${
-          optionText("source", "encoding")
-        }`;
+        line.fault = encodingFault(encoding);
       }
     }
     point(line.text, decoded.view, 0, decoded.length);

@@ -27,6 +27,8 @@ import {
   type RowOutput,
   type Start,
 } from "./row.ts";
+import { warnOfTitle } from "./table_warnings.ts";
+import { titleIn } from "./title_skip.ts";
 import { guess, ofSource } from "../../../base/problem.ts";
 
 export class RowReader {
@@ -147,13 +149,14 @@ function readerOf(
   from: Start,
 ): FormatReader {
   const lines = (format: Format, given = options): FormatReader =>
-    new LineRows(
-      format,
-      // Only a reader that takes a sample is sure to have whole lines at its start.
-      out.sample && /[ct]sv/.test(format) ? withTitle(start, given) : given,
-      out,
-      from,
-    );
+    new LineRows(format, given, out, from);
+  const table = (format: "csv" | "tsv", settle = (it: ReadOptions) => it) => {
+    const given = withTitle(start, settle(options));
+    const title = titleIn(format, start, given);
+    if (!title) return lines(format, given);
+    if (from.byte === 0) warnOfTitle(out, title.rows, title.first);
+    return lines(format, settle({ ...options, skip_lines: given.titleLines! }));
+  };
   switch (format) {
     case "json":
     case "json or jsonl":
@@ -175,14 +178,16 @@ function readerOf(
           ofSource("For the table, set", "format", "tsv"),
         ),
       );
-      return lines("tsv");
+      return table("tsv");
     case "tsv or csv":
-      return lines(hasCsv(start, options) ? "csv" : "tsv");
+      return table(hasCsv(start, options) ? "csv" : "tsv");
     case "csv":
     case "csv of spark": {
-      const given = { ...options, isOfSpark: format !== "csv" };
-      return lines("csv", csvOptions(start, given, out));
+      const isOfSpark = format !== "csv";
+      return table("csv", (it) => csvOptions(start, { ...it, isOfSpark }, out));
     }
+    case "tsv":
+      return table("tsv");
     default:
       return lines(format === "unknown" ? "text" : format);
   }

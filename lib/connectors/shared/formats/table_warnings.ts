@@ -1,13 +1,21 @@
 // Pure
 /**
  * Warns of the rows of CSV or a sheet that may be no data: headers, totals and notes. They stay records,
- * because each guess can be wrong. A cell is its trimmed text, which is empty if it has no value.
+ * because each guess can be wrong. Only a certain total is unreadable. A cell is its trimmed text, which is empty if it has no value.
  */
 import { arePeriods } from "./header_names.ts";
 import type { RowOutput } from "./row.ts";
+import {
+  hasLabel,
+  isTotal,
+  Sum,
+  totalFault,
+  totalLabel,
+} from "./total_rows.ts";
+import { quote } from "../../../base/errors.ts";
 import { type Advice, guess, ofSource } from "../../../base/problem.ts";
 
-/** Rows at the start of a table that are compared with the sum of the rows above. A later total needs a label. */
+/** Rows at the start of a table that are compared with the sum of the rows above. A later total needs a label, and is larger than their sum. */
 export const summedRowsMax = 250;
 
 const dropIt = "is read as data: delete it, or drop it with a function";
@@ -31,16 +39,6 @@ const advice: Partial<Record<keyof typeof messages, Advice[]>> = {
   ],
 };
 
-/** In lower case. */
-export const totalLabels: readonly string[] =
-  ("total,totals,grand total,subtotal,subtotals,sub-total,sum,summe,gesamt,gesamtsumme,gesamtergebnis," +
-    "insgesamt,total général,total general,totale,totaal,razem,итого,всего,合計,合计,总计,합계")
-    .split(",");
-
-export const totalLabel = new RegExp(
-  `^(${totalLabels.join("|")})( ?:| \\(.*\\))?$`,
-  "i",
-);
 const noteStart =
   /^([*†‡#©]|[([]\d|\d\) |((data )?sources?|notes?|quelle|fuente|fonte) ?:|[\p{L} ]+:( \d|$)|(\S+ ){3}.*\.$)/iu;
 const numberOrDate =
@@ -52,7 +50,9 @@ const noValue = /^(\P{L}*|#.*|n[./]?a[.n]?|null|none|unknown|missing|\\N)$/iu;
 interface Column {
   values: number;
   words: number;
-  sum: number;
+  readonly all: Sum;
+  /** Since the last total. */
+  section: Sum;
   largest: number;
 }
 
@@ -67,6 +67,10 @@ interface Gap {
 export class TableWarnings {
   /** The caller sets it at an empty row. */
   isAfterGap = false;
+  /** The caller sets it for the rows that an earlier read has passed on. They count for the sums, and cause no warning. */
+  isRepeat = false;
+  /** The caller sets it if it has jumped over rows. */
+  lacksRows = false;
   /** The caller sets it if it has found a header below so many lines. */
   titleLines: number | undefined;
   readonly #out: Pick<RowOutput, "warn">;
@@ -93,7 +97,8 @@ export class TableWarnings {
     this.#columns = names.map(() => ({
       values: 0,
       words: 0,
-      sum: 0,
+      all: new Sum(),
+      section: new Sum(),
       largest: 0,
     }));
     this.#gap = gapIn(names);
@@ -111,12 +116,42 @@ export class TableWarnings {
     return this.#full[0] === 0;
   }
 
-  /** `hasSum` says that a formula adds up a column. */
-  add(cells: Cells, line: number, hasSum = false): void {
-    if (!cells.some(Boolean)) return;
+  /** True if the row is surely the total of the rows so far. */
+  isTotal(cells: Cells): boolean {
+    const label = cells.find(Boolean);
+    if (!label || !hasLabel(label)) return false;
+    const amounts = cells.flatMap((cell, at) => {
+      const column = this.#columns[at], amount = amountOf(cell);
+      if (!column || amount === 0) return [];
+      return [{ amount, sums: [column.all, column.section] }];
+    });
+    return isTotal({
+      label,
+      amounts,
+      isBare: cells.filter(isWord).length === 1,
+      isLate: this.lacksRows || this.#rows >= summedRowsMax,
+    });
+  }
+
+  /** Returns a fault for a total. `hasSum` says that a formula adds up a column. */
+  add(cells: Cells, line: number, hasSum = false): string | undefined {
+    if (hasSum || this.isTotal(cells)) {
+      this.#endSection();
+      this.isAfterGap = false;
+      return totalFault;
+    }
+    if (cells.some(Boolean)) this.#addRecord(cells, line);
+    return undefined;
+  }
+
+  #endSection(): void {
+    for (const column of this.#columns) column.section = new Sum();
+  }
+
+  #addRecord(cells: Cells, line: number): void {
     // Some files have an empty line after each row.
     const { isAfterGap } = this, isApart = isAfterGap && !this.#wasAfterGap;
-    const kind = hasSum ? "total" : this.#kindOf(cells, isApart);
+    const kind = this.#kindOf(cells, isApart);
     if (kind) this.#warn(kind, cells, line);
     else if (this.#top) this.#checkTop(this.#top, cells, line);
     if (!kind && this.#hasUnnamed(cells)) this.#warn("unnamed", cells, line);
@@ -130,7 +165,8 @@ export class TableWarnings {
       const amount = amountOf(cell);
       if (isValue(cell)) column.values++;
       else column.words++;
-      column.sum += amount;
+      column.all.add(amount);
+      column.section.add(amount);
       column.largest = Math.max(column.largest, Math.abs(amount));
     });
   }
@@ -145,9 +181,9 @@ export class TableWarnings {
     if (this.#rows === 0) return undefined;
     const hasHole = this.#full.some((at) => !cells[at]);
     if (filled.some(isValue)) {
-      const isTotal = totalLabel.test(first) ||
+      const mayBeTotal = totalLabel.test(first) ||
         !isValue(cells[0]!) && this.#hasSums(cells, hasHole);
-      if (isTotal) return "total";
+      if (mayBeTotal) return "total";
       if (!first.endsWith(":")) {
         return this.#hasTableBeside(cells) ? "beside" : undefined;
       }
@@ -169,7 +205,7 @@ export class TableWarnings {
     const sums = cells.flatMap((cell, at) => {
       const column = this.#columns[at];
       if (!cell || !column) return [];
-      const { sum, largest } = column;
+      const { all: { value: sum }, largest } = column;
       const amount = amountOf(cell);
       const isSum = this.#rows < summedRowsMax
         ? Math.abs(amount - sum) < 1e-6 * Math.abs(sum)
@@ -226,7 +262,7 @@ export class TableWarnings {
   }
 
   #warn(kind: keyof typeof messages, cells: Cells, line: number): void {
-    if (this.#warned.has(kind)) return;
+    if (this.isRepeat || this.#warned.has(kind)) return;
     this.#warned.add(kind);
     const title = kind === "second" && this.titleLines &&
       [ofSource("If it is the header, set", "skip_lines", this.titleLines)];
@@ -235,6 +271,22 @@ export class TableWarnings {
       line,
     }, guess(...title || (advice[kind] ?? [])));
   }
+}
+
+/** `first` is the first text in so many rows. */
+export function warnOfTitle(
+  out: Pick<RowOutput, "warn">,
+  rows: number,
+  first: string,
+): void {
+  out.warn?.(
+    "Rows above the header are skipped as a title",
+    { rows, first: quote(first) },
+    guess(
+      ofSource("To override that, set", "skip_lines"),
+      ofSource("or", "columns"),
+    ),
+  );
 }
 
 function gapIn(names: Cells): Gap | undefined {

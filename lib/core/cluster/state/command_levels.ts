@@ -45,7 +45,7 @@ export type CommandPart =
   }[CommandKind];
 
 /** The highest level that this version supports. */
-export const commandLevel = 12;
+export const commandLevel = 13;
 
 /** A release, and the highest level that it supports. */
 export interface Release {

@@ -375,7 +375,10 @@ function warningOf(
   }
   const padded = read.filter((value) => mergingZeros.test(value!));
   const all = new Set(padded.length > 0 ? read : []);
-  const twin = padded.find((value) => all.has(withoutZeros(value!)));
+  const twin = padded.find((value) => {
+    const short = withoutZeros(value!);
+    return short !== value && all.has(short);
+  });
   return twin
     ? against(twin, `and "${withoutZeros(twin)}" would be the same number`)
     : undefined;

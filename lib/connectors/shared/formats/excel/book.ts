@@ -16,6 +16,7 @@ const numberFormatCharsMax = 255;
 export interface Sheet {
   readonly name: string;
   readonly member: Member;
+  readonly isHidden: boolean;
 }
 
 export interface Book {
@@ -83,7 +84,8 @@ async function sheetsOf(
       if (!member) {
         throw new DamagedFile(`the workbook is damaged: a sheet is missing`);
       }
-      sheets.push({ name: parts.kept(given.name ?? ""), member });
+      const isHidden = (given.state ?? "visible") !== "visible";
+      sheets.push({ name: parts.kept(given.name ?? ""), member, isHidden });
       if (sheets.length <= workbookSheetsMax) return;
       throw new DamagedFile(`it has more than ${workbookSheetsMax} sheets`);
     },

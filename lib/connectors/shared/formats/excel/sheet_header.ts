@@ -65,7 +65,7 @@ export function cellText({ json }: Cell): string {
  * Titles are narrower than the header. Without an empty row below them, they begin with one cell at the
  * left, and the header must look like names.
  */
-function isBelowTitles(rows: readonly SheetRow[], at: number): boolean {
+export function isBelowTitles(rows: readonly SheetRow[], at: number): boolean {
   const { number, cells } = rows[at]!, above = rows.slice(0, at);
   if (at === 0 || cells.length < 2 || !cells[0]!.isText) return false;
   const width = widthOf(above), isHalf = 2 * width <= cells.length;

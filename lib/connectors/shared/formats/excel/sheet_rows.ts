@@ -149,11 +149,13 @@ export class SheetRows implements XmlHandler {
 /** AutoSum writes `SUM(B2:B9)`, and the last row of a table has `SUBTOTAL(109,[Price])`. */
 function sumsColumn(formula: string, column: number): boolean {
   const [, letters] =
-    /^(?:SUM\(|SUBTOTAL\(\d+,)\$?([A-Z]+)\$?\d+:\$?\1\$?\d+\)$/.exec(formula) ??
+    /^(?:SUM\(|SUBTOTAL\((?:10)?9,)\$?([A-Z]+)\$?\d+:\$?\1\$?\d+\)$/.exec(
+      formula,
+    ) ??
       [];
   return letters
     ? columnOf(letters) === column
-    : /^SUBTOTAL\(\d+,\w*\[[^[]/.test(formula);
+    : /^SUBTOTAL\((10)?9,\w*\[[^[]/.test(formula);
 }
 
 /** The column of a place such as `AB7`. */

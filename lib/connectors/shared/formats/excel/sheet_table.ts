@@ -1,20 +1,21 @@
 /** Writes the rows of one sheet as JSON objects, which its header names. */
 import { quote } from "../../../../base/errors.ts";
-import { guess, ofSource } from "../../../../base/problem.ts";
 import { optionText } from "../../../../base/option_words.ts";
 import { DamagedFile, type ReadOptions } from "../format.ts";
 import { uniqueNames } from "../header_names.ts";
 import { csvNameCharsMax, csvTitleLines } from "../limits.ts";
 import { noBytes, type PartOutput } from "../row.ts";
 import { dataFault, isData, repeatFault } from "../header_faults.ts";
-import { TableWarnings, totalLabel } from "../table_warnings.ts";
-import { cellText, headerOf, type Merge } from "./sheet_header.ts";
+import { TableWarnings, warnOfTitle } from "../table_warnings.ts";
+import { totalLabel } from "../total_rows.ts";
+import type { Merges } from "./merges.ts";
+import { cellText, headerOf } from "./sheet_header.ts";
 import { columnLetters, type SheetRow } from "./sheet_rows.ts";
 
 export class SheetTable {
   readonly #out: PartOutput;
   readonly #options: ReadOptions;
-  readonly #merges: readonly Merge[];
+  readonly #merges: Merges;
   /** The last row that an earlier read has passed on. */
   readonly #skipped: number;
   /** The first rows, until the header is known. */
@@ -31,7 +32,7 @@ export class SheetTable {
   constructor(
     out: PartOutput,
     options: ReadOptions,
-    merges: readonly Merge[],
+    merges: Merges,
     skipped: number,
   ) {
     this.#out = out;
@@ -52,6 +53,10 @@ export class SheetTable {
 
   *finish(): Generator<void> {
     if (this.#held?.length) yield* this.#release();
+    const first = this.#merges.firstNumber;
+    if (first !== undefined) {
+      this.#out.warn("Merged numbers are only in their first row", { first });
+    }
     if (this.#firstError === undefined) return;
     this.#out.warn("Cells with an error are read as null", {
       count: this.#errorCount,
@@ -77,20 +82,13 @@ export class SheetTable {
     const isBelowHeader = !columns && this.#skipped === 0;
     this.#warnings = new TableWarnings(this.#out, this.#names, isBelowHeader);
     this.#out.columns?.(this.#names);
-    const merged = this.#merges.find(({ top, bottom }) =>
-      top > Math.max(end, this.#options.skip_lines) && bottom > top
-    );
-    if (merged) {
-      this.#out.warn("Merged cells have their value only in their first row", {
-        first: `${columnLetters(merged.left)}${merged.top}`,
-      });
-    }
     yield* this.add(rows.filter(({ number }) => number > end));
   }
 
   /** Throws DamagedFile if the header, whose last row has the number `end`, looks like data. */
   #requireHeader(rows: readonly SheetRow[], end: number): void {
     const below = rows.find(({ number, cells }) => number > end && cells[0]);
+    if (this.#options.trust_header) return;
     if (!isData(this.#names, below && textsOf(below))) return;
     throw new DamagedFile(`row ${end} ${dataFault(this.#names, end)}`);
   }
@@ -98,7 +96,11 @@ export class SheetTable {
   /** Returns the number of its last row. */
   #takeHeader(rows: readonly SheetRow[]): number {
     const mayHaveTitles = this.#options.skip_lines === 0;
-    const { titles, end, names } = headerOf(rows, this.#merges, mayHaveTitles);
+    const { titles, end, names } = headerOf(
+      rows,
+      this.#merges.highest,
+      mayHaveTitles,
+    );
     const fault = names.some(({ length }) => length > csvNameCharsMax)
       ? `has a name with more than ${csvNameCharsMax} characters`
       : rows.slice(titles.length).find((row) => row.fault && row.number <= end)
@@ -107,14 +109,7 @@ export class SheetTable {
     this.#setNames(names);
     const title = titles.flatMap(({ cells }) => cells)[0];
     if (title && this.#skipped === 0) {
-      this.#out.warn(
-        "Rows above the header are skipped as a title",
-        { rows: titles.length, first: quote(cellText(title)) },
-        guess(
-          ofSource("To override that, set", "skip_lines"),
-          ofSource("or", "columns"),
-        ),
-      );
+      warnOfTitle(this.#out, titles.length, cellText(title));
     }
     return end;
   }
@@ -129,16 +124,18 @@ export class SheetTable {
 
   /** A column with a name is always there. A column without one is there if it has a value. */
   #write(row: SheetRow): void {
-    if (row.number <= this.#skipped) return;
-    const { number, cells, errors } = row, named = this.#named;
+    const { number, cells, errors } = this.#merges.filled(row);
     const last = cells.at(-1)?.column ?? 0;
+    const fault = row.fault ?? this.#titleFault(last) ??
+      this.#repeatFault(row) ?? this.#judge(row);
+    if (number <= this.#skipped) return;
     if (last >= this.#members.length) {
       const names = this.#names;
       this.#setNames(
         Array.from({ length: 2 * last + 1 }, (_, i) => names[i] ?? ""),
       );
     }
-    const members = this.#members;
+    const members = this.#members, named = this.#named;
     let json = "", next = 0;
     for (const { column, json: value } of cells) {
       for (; named[next]! <= column; next++) {
@@ -149,8 +146,6 @@ export class SheetTable {
     for (; next < named.length; next++) json += `,${members[named[next]!]}null`;
     this.#errorCount += errors?.length ?? 0;
     this.#firstError ??= errors?.[0];
-    const fault = row.fault ?? this.#titleFault(last) ?? this.#repeatFault(row);
-    if (fault === undefined) this.#noteWarnings(row);
     this.#out.payload.text(`{${json.slice(1)}}`);
     this.#out.endRow(
       { byte: number, line: number, start: number, raw: noBytes },
@@ -165,15 +160,17 @@ export class SheetTable {
     return mayRepeat ? repeatFault(this.#names, textsOf(row)) : undefined;
   }
 
-  #noteWarnings(row: SheetRow): void {
+  /** Shows the row to the warnings, and returns a fault if it is a total. */
+  #judge(row: SheetRow): string | undefined {
     const { number, cells, hasSum } = row;
     const warnings = this.#warnings!;
     warnings.isAfterGap = number > this.#lastNumber + 1;
+    warnings.isRepeat = number <= this.#skipped;
     this.#lastNumber = number;
     const isUsual = !hasSum && cells.length === this.#named.length &&
       !(cells[0]?.isText && totalLabel.test(cellText(cells[0])));
-    if (isUsual && !warnings.needsRow) return;
-    warnings.add(textsOf(row), number, hasSum);
+    if (isUsual && !warnings.needsRow) return undefined;
+    return warnings.add(textsOf(row), number, hasSum);
   }
 
   /** If one name has values to its right, it is rather a title. */

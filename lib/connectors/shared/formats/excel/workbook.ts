@@ -2,25 +2,21 @@
  * Reads the sheets of an Excel workbook as they unpack, so only the shared texts stay in memory. A
  * position is the sheet's number times `sheetRowsMax`, plus the number of the row.
  */
-import { Buffer } from "node:buffer";
 import { quote } from "../../../../base/errors.ts";
 import { advised, ofSource } from "../../../../base/problem.ts";
 import { optionText } from "../../../../base/option_words.ts";
 import { textPattern } from "../../../../core/topology/text_pattern.ts";
 import type { BinaryReading } from "../binary_format.ts";
 import { DamagedFile } from "../format.ts";
-import { sheetColumnsMax, sheetRowsMax, sheetTextCharsMax } from "../limits.ts";
+import { sheetRowsMax, sheetTextCharsMax } from "../limits.ts";
 import type { Part, PartOutput } from "../row.ts";
 import { RowList } from "../row_list.ts";
 import { Archive } from "../zip/archive.ts";
 import { type Book, readBook, type Sheet } from "./book.ts";
-import type { Merge } from "./sheet_header.ts";
-import { columnOf, SheetRows } from "./sheet_rows.ts";
+import { Merges } from "./merges.ts";
+import { SheetRows } from "./sheet_rows.ts";
 import { SheetTable } from "./sheet_table.ts";
 import { readXml } from "./xml.ts";
-
-/** Ranges of merged cells that can be part of a header. Lower ones do not count. */
-const sheetMergesMax = 2_000;
 
 /** `part` is the place of the workbook in its file. Throws DamagedFile. */
 export async function* readWorkbook(
@@ -33,7 +29,7 @@ export async function* readWorkbook(
   Archive.requireUsualSize(archive.members, packedBytes);
   const book = await readBook(archive);
   const chosen = options.sheet === undefined
-    ? await onlySheet(archive, book)
+    ? await onlySheet(archive, book, out)
     : matchingSheets(book, options.sheet);
   for (const sheet of chosen) {
     const offset = book.sheets.indexOf(sheet) * sheetRowsMax;
@@ -41,9 +37,9 @@ export async function* readWorkbook(
     await requireUsualTexts(archive, book, sheet);
     out.enter({ ...part, offset: part.offset + offset, sheet: sheet.name });
     const steps = async function* (to: PartOutput, from: number) {
-      const merges: Merge[] = [], rows = new SheetRows(book);
+      const merges = new Merges(), rows = new SheetRows(book);
       const table = new SheetTable(to, options, merges, from);
-      const chunks = archive.chunks(sheet.member, mergeFinder(merges));
+      const chunks = archive.chunks(sheet.member, (it) => merges.find(it));
       for await (const _ of readXml(sheet.member.name, chunks, rows)) {
         yield* table.add(rows.rows.splice(0));
         yield;
@@ -70,17 +66,29 @@ async function sampleSheet(
   for (const { payload, fault } of first.take()) if (!fault) sample(payload);
 }
 
-/** Throws DamagedFile if several sheets have data. */
+/** Hidden sheets count only if no visible one has data. Throws DamagedFile if several sheets have data. */
 async function onlySheet(
   archive: Archive,
   book: Book,
+  out: PartOutput,
 ): Promise<readonly Sheet[]> {
   if (book.sheets.length < 2) return book.sheets;
   const filled = await filledSheets(archive, book);
   if (filled.length < 2) return filled;
+  const visible = filled.filter(({ isHidden }) => !isHidden);
+  if (visible.length === 1) {
+    const sheets = namesOf(filled.filter(({ isHidden }) => isHidden));
+    out.keepFile();
+    out.warn("Hidden sheets are left out", { sheets }, {
+      kind: "left_out",
+      advice: [ofSource("To choose a sheet, set", "sheet")],
+    });
+    return visible;
+  }
+  const choices = visible.length > 0 ? visible : filled;
   throw new DamagedFile(
-    advised(`it has several sheets with data: ${namesOf(filled)}`, [
-      ofSource("Name one, as in", "sheet", filled[0]!.name),
+    advised(`it has several sheets with data: ${namesOf(choices)}`, [
+      ofSource("Name one, as in", "sheet", choices[0]!.name),
       ofSource("For one table of all, set", "sheet", "*"),
       ofSource("For a table of each, set", "tables", ["*"]),
     ]),
@@ -153,31 +161,4 @@ function matchingSheets({ sheets }: Book, pattern: string): readonly Sheet[] {
 function namesOf(sheets: readonly Sheet[]): string {
   const names = sheets.slice(0, 20).map(({ name }) => quote(name)).join(", ");
   return sheets.length > 20 ? `${names} and ${sheets.length - 20} more` : names;
-}
-
-/**
- * The header needs the merged cells, but the XML lists them after all rows. So they are taken from the
- * pass that verifies the checksum. Only the highest ones are kept.
- */
-function mergeFinder(merges: Merge[]): (chunk: Uint8Array) => void {
-  const tag = /<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):([A-Z]+)(\d+)["']/g;
-  let rest = "";
-  return ({ buffer, byteOffset, length }) => {
-    const text = rest +
-      Buffer.from(buffer, byteOffset, length).toString("latin1");
-    const end = text.lastIndexOf(">") + 1;
-    rest = text.slice(Math.max(end, text.length - 100));
-    if (!text.includes("mergeCell")) return;
-    for (
-      const [, left, top, right, bottom] of text.slice(0, end).matchAll(tag)
-    ) {
-      merges.push({
-        top: Number(top),
-        bottom: Number(bottom),
-        left: columnOf(left!),
-        right: Math.min(columnOf(right!), sheetColumnsMax - 1),
-      });
-    }
-    merges.sort((a, b) => a.top - b.top).splice(sheetMergesMax);
-  };
 }

@@ -153,7 +153,7 @@ function widerScalar(a: DataType, b: DataType): DataType | undefined {
 }
 
 /** It has all digits that readers know, so that a larger value needs no new column. */
-function roomyDecimal(
+export function roomyDecimal(
   { digits, scale }: Omit<DecimalType, "kind">,
 ): DataType | undefined {
   return digits + scale <= inferredDigitsMax

@@ -33,6 +33,7 @@ import {
   columnFor,
   jsonColumn,
   mapOf,
+  roomyDecimal,
   textColumn,
   widerColumn,
 } from "./column_choice.ts";
@@ -48,6 +49,8 @@ class Place {
   /** The column that exists, and the type at the source. */
   readonly column: DataType;
   readonly hint: DataType;
+  /** True if the source has announced decimals without a precision. */
+  readonly isDecimal: boolean;
   /** For a new column its sample, and otherwise the type of the values that do not fit. */
   scalars: TypeSample | DataType | undefined;
   hasEmptyText = false;
@@ -64,6 +67,7 @@ class Place {
     this.column = column;
     // Each value of such a decimal has its own digits.
     this.hint = /^(mixed|bigDecimal)$/.test(hint.kind) ? unknownType : hint;
+    this.isDecimal = hint.kind === "bigDecimal";
     this.isJson = (column.kind === "null" ? hint : column).kind === "json";
   }
 }
@@ -254,6 +258,8 @@ class RowSample {
         ? mapOf(all)
         : { kind: "object", fields: own };
     }
+    const exact = place.isDecimal && decimalFor(scalars);
+    if (exact) return exact;
     if (scalars instanceof TypeSample) {
       return this.#sampled(place.hint, scalars.type);
     }
@@ -276,6 +282,14 @@ class RowSample {
     const digits = type.form === "date" ? 0 : Math.max(6, type.digits);
     return columnFor({ ...type, digits });
   }
+}
+
+/** Undefined for whole numbers, and for values that no decimal of Parquet holds, such as NaN. */
+function decimalFor(scalars: Place["scalars"]): DataType | undefined {
+  const type = scalars instanceof TypeSample ? scalars.type : scalars;
+  return type?.kind === "number" && !type.isInteger
+    ? roomyDecimal(type)
+    : undefined;
 }
 
 /** Adds the columns that exist. */

@@ -54,7 +54,7 @@ Deno.test("RowReader loses only the line with a stray quote", () => {
 
 Deno.test("RowReader takes neither a title nor a row for the header", () => {
   assertMatch(
-    read("csv", "Report,\nid,name\n")[0]!,
+    read("csv", "Report,\n1,name\n")[0]!,
     /field 2 without a name.*skip_lines/,
   );
   assertMatch(read("csv", "a,b\n1\n")[0]!, /line 2 has only 1 of the 2 fields/);
@@ -71,7 +71,7 @@ Deno.test("RowReader goes on after bad JSON, bad bytes and a line that is too lo
   const [json, ...others] = read("jsonl", Buffer.from(text, "latin1"));
   assertMatch(json!, /^line 1 is not JSON/);
   assertEquals(others, [
-    'line 2 is not valid utf-8; set "encoding"',
+    'line 2 is not valid utf-8; set encoding: "windows-1252" for Excel in Western Europe or the Americas, or name another encoding',
     "line 3 must have at most 8388608 bytes, found 8388609",
     "12345678901234567890",
   ]);
@@ -111,25 +111,26 @@ Deno.test("RowReader reads TSV with quoted fields, and with quotes as ordinary c
 });
 
 Deno.test("RowReader does not read the table below a title as one column", () => {
+  const row = ['{"a":"x","b":"2"}'];
   for (const format of ["csv", "tsv"] as const) {
-    const rows = read(format, "# Export\n\na\tb\n1\t2\n");
-    assertEquals(rows.map((row) => /^line.*skip_lines/.test(row)), [
-      true,
-      true,
-    ]);
+    assertEquals(read(format, "# Export\n\na\tb\nx\t2\n"), row);
   }
-  for (
-    const text of [
-      "Report\na;b\nx;2\n",
-      "Report\n\na;b\n",
-      "My Report\na;b\nc;d\nTotal\n",
-    ]
-  ) {
-    const [first] = rowsOf("csv", Buffer.from(text));
-    assertMatch(first!.fault!, /delimiter ";".*skip_lines/);
+  assertEquals(read("csv", "Report\na;b\nx;2\n"), row);
+  assertEquals(read("csv", "My Report\nof May\n\na;b\nx;2\n"), row);
+  assertEquals(read("csv", "Report\n\na;b\n"), []);
+  const [first] = read("csv", "My Report\na;b\nc;d\nTotal\n");
+  assertMatch(first!, /delimiter ";".*skip_lines/);
+});
+
+Deno.test("RowReader takes no name of a single column for a title", () => {
+  for (const text of ["Name\nLee, Ann\nDoe, Jo\n", "tags\na,b\nc,d\n"]) {
+    const rows = read("csv", text);
+    assertEquals(rows.map((row) => /without a name/.test(row)), [true, true]);
   }
-  const rows = rowsOf("csv", Buffer.from("My Report\nof May\n\na;b\n1;2\n"));
-  assertMatch(rows.at(-1)!.fault!, /field 2 without a name.*skip_lines/);
+  assertEquals(read("csv", '"Net\nsum",a,b\n1,2,3\n'), [
+    '{"Net\\nsum":"1","a":"2","b":"3"}',
+  ]);
+  assertEquals(read("csv", ",n\n\na,b\n\nc,d\n").length, 2);
 });
 
 Deno.test("RowReader takes no title for the name of a single column", () => {

@@ -26,13 +26,14 @@ function csvRead(text: string, options = {}) {
 }
 
 /** The same table as CSV and as a sheet. */
-async function bothReads(text: string) {
+async function bothReads(text: string, options = {}) {
   const rows = text.split("\n").map((line) =>
     line.split(",").map((cell) =>
       cell === "" ? null : /^[\d.]+$/.test(cell) ? Number(cell) : cell
     )
   );
-  return [csvRead(text), await zipRows(workbookOf({ a: rowsXml(...rows) }))];
+  const book = workbookOf({ a: rowsXml(...rows) });
+  return [csvRead(text, options), await zipRows(book, options)];
 }
 
 const short = "name,city,amount\nAnn,Rome,12.5\nBob,Oslo,30\nCy,Bern,7.25\n";
@@ -202,3 +203,76 @@ Deno.test("the options that a warning advises give the clean table", () => {
     });
   }
 });
+
+Deno.test("a row with the label and the sum of a total is unreadable, also after a restart", async () => {
+  const cases = [
+    [`${short}Total,,49.75`, [5]],
+    [`${short}Total sales,all,49.75\nDi,Graz,2`, [5]],
+    [
+      `${short}Subtotal,,49.75\nDi,Graz,20\nEd,Ulm,1\nWest Total,,21\nTotal,,70.75`,
+      [5, 8, 9],
+    ],
+    ["name,n\nAnn,3\nTotal,3", [3]],
+    [`${long}Ed,Ulm,1000\nTotal,,1549.75`, [summedRowsMax + 6]],
+    ["firm,rank,sales\nShell,1,500\nEni,2,300\nTotal,3,410", []],
+    ["firm,year,sales\nShell,2024,5\nTotal,2024,7", []],
+    [`${long}Total,Paris,9000`, []],
+  ] as const;
+  for (const [text, lines] of cases) {
+    for (const { texts } of await bothReads(text)) {
+      const totals = texts.flatMap((each) =>
+        /(\d+) is a total/.exec(each)?.[1] ?? []
+      );
+      assertEquals(totals.map(Number), [...lines], text.slice(-80));
+      assertEquals(texts.length, text.split("\n").length - 1);
+    }
+    const bytes = Buffer.from(text), rows = rowsOf("csv", bytes);
+    for (const done of [1, rows.length - 1]) {
+      const rest = rowsOf("csv", bytes, {}, { from: rows[done - 1]!.end });
+      assertEquals(rest.map(shown), rows.slice(done).map(shown));
+    }
+  }
+  const book = workbookOf({
+    a: rowsXml(["a", "n"], ["x", 20], ["y", 5], ["Total", 25]),
+  });
+  const { rows, texts } = await zipRows(book);
+  assertEquals((await zipRows(book, {}, rows[1]!.end)).texts, [texts[2]]);
+});
+
+Deno.test("trust_header confirms a header with numbers", async () => {
+  for (const title of ["", "Errors by page\n\n"]) {
+    const text = `${title}path,200,404,500\nhome,12,3,1`;
+    for (const { texts } of await bothReads(text)) {
+      assertMatch(texts[0]!, /If it is the header, set trust_header: true/);
+    }
+    for (const { texts } of await bothReads(text, { trust_header: true })) {
+      assertEquals(texts.map(unquoted), ["{path:home,200:12,404:3,500:1}"]);
+    }
+  }
+});
+
+Deno.test("a title gives the same result in CSV as in a sheet, also after a restart", async () => {
+  const titles = [
+    "Sales",
+    "Sales in May,,",
+    "Sales\nMay 2024\n",
+    "Sales,,\nCreated,today,\n,,",
+    "\n# Source: the shop",
+  ];
+  const expected = csvRead(short).texts;
+  for (const title of titles) {
+    const text = `${title}\n${short}`, [csv, sheet] = await bothReads(text);
+    assertEquals(csv!.texts, expected, title);
+    assertEquals(sheet!.texts.map(unquoted), expected.map(unquoted), title);
+    assertEquals(csv!.warnings, sheet!.warnings);
+    const bytes = Buffer.from(text), rows = rowsOf("csv", bytes);
+    assertEquals(
+      rowsOf("csv", bytes, {}, { from: rows[0]!.end }),
+      rows.slice(1),
+    );
+  }
+});
+
+function unquoted(json: string): string {
+  return json.replaceAll('"', "");
+}

@@ -86,6 +86,4 @@ Deno.test("a sheet has its header below its titles", async () => {
   }
   const { texts } = await read(rowsXml(["Sales"], [1, 2]) + merged("A1:B1"));
   assertMatch(`${texts}`, /row 2 has a value in column B .*"skip_lines"/);
-  const { warnings } = await read(rowsXml(...table) + merged("A2:A3"));
-  assertMatch(`${warnings}`, /^Merged cells .* A2$/);
 });

@@ -57,23 +57,24 @@ Deno.test("a formula is its stored value, and is unreadable without one", async 
   ]);
 });
 
-Deno.test("a workbook warns once of totals, and keeps them", async () => {
+Deno.test("a row of totals in a workbook is unreadable", async () => {
   const formula = (text: string) => `<c><f>${text}</f><v>3</v></c>`;
   const cases = [
     ["Total", 3, true],
     ["Grand total:", 3, true],
-    ["Summe", formula("SUM(B2:B2)"), true],
+    ["All", formula("SUM(B2:B2)"), true],
     ["Summe", formula("SUBTOTAL(9,$B$2:$B$2)"), true],
     ["Ergebnis", formula("SUBTOTAL(109,Table1[n])"), true],
     ["Total Recall", 3, false],
+    ["count", formula("SUBTOTAL(3,B$1:B2)"), false],
     ["across", formula("SUM(C3:E3)"), false],
     ["running", formula("SUM(C$2:C3)"), false],
   ] as const;
   for (const [label, value, isTotal] of cases) {
-    const a = rowsXml(["name", "n"], ["x", 3], [label, value], [label, value]);
+    const a = rowsXml(["name", "n"], ["x", 3], [label, value]);
     const { texts, warnings } = await zipRows(workbookOf({ a }));
-    assertEquals([texts.length, warnings.length], [3, Number(isTotal)], label);
-    if (isTotal) assertMatch(`${warnings}`, /looks like a total.* 3$/);
+    assertEquals(warnings, [], label);
+    assertEquals(texts.map((it) => /is a total/.test(it)), [false, isTotal]);
   }
 });
 
@@ -94,7 +95,7 @@ Deno.test("a workbook with several sheets needs a choice, and resumes in any she
   }, { hidden: "Lists" });
   assertMatch(
     `${(await zipRows(book)).texts}`,
-    /^it has several sheets with data: "Lists", "R&D 1", "R&D 2". Name one/,
+    /^it has several sheets with data: "R&D 1", "R&D 2". Name one/,
   );
   const one = workbookOf({ Empty: rowsXml([null]), Full: sheet(2) });
   assertEquals((await zipRows(one)).texts, ['{"n":2}']);
@@ -112,6 +113,18 @@ Deno.test("a workbook with several sheets needs a choice, and resumes in any she
   assertEquals((await zipRows(book, { sheet: "May" })).texts, [
     'it has no sheet "May"; set "sheet" to one of "Lists", "Empty", "R&D 1", "R&D 2"',
   ]);
+});
+
+Deno.test("a hidden sheet counts only if no visible one has data", async () => {
+  const Lists = rowsXml(["state"], ["open"]), hidden = { hidden: "Lists" };
+  const book = workbookOf({ Lists, Orders: rowsXml(["id"], [1]) }, hidden);
+  const { texts, warnings } = await zipRows(book);
+  assertEquals(texts, ['{"id":1}']);
+  assertMatch(`${warnings}`, /^Hidden sheets are left out.*"Lists"$/);
+  const alone = workbookOf({ Lists, Empty: rowsXml([null]) }, hidden);
+  for (const read of [zipRows(alone), zipRows(book, { sheet: "Lists" })]) {
+    assertEquals((await read).texts, ['{"state":"open"}']);
+  }
 });
 
 Deno.test("a workbook beyond its limits is refused", async () => {
