@@ -4,11 +4,16 @@
  */
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import { basename } from "node:path";
 import { parse } from "yaml";
 import {
   parseTokensFile,
   tokenKey,
 } from "../../lib/core/net/access/tokens_file.ts";
+import { ChannelPool } from "../../lib/core/net/channel_pool.ts";
+import { serveSink } from "../../lib/sdk/mod.ts";
+import { rawMethod } from "../../proto/service.ts";
+import { healthService } from "../../proto/services.ts";
 import { helmMissing } from "../fixtures/servers/helm.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { files } from "./deployment_files.ts";
@@ -147,7 +152,13 @@ test("Safari can trust the routers' certificate, and after a year an upgrade ren
   assert(renewed["tls.crt"] !== first["tls.crt"]);
   const authority = new X509Certificate(first["ca.crt"]!);
   for (const files of [first, renewed]) {
-    assertEquals(Object.keys(files), ["ca.crt", "tls.crt", "tls.key"]);
+    assertEquals(Object.keys(files), [
+      "ca.crt",
+      "tls.crt",
+      "tls.key",
+      "trusted.crt",
+    ]);
+    assertEquals(files["trusted.crt"], first["trusted.crt"]);
     assertEquals(files["ca.crt"], first["ca.crt"]);
     const own = new X509Certificate(files["tls.crt"]!);
     assert(own.verify(authority.publicKey));
@@ -172,7 +183,6 @@ test("Services get a folder of their own, and only a release without their certi
   const { tokens } = mounted(router, "tokens", secrets);
   assertEquals(roleOf(atob(folder.token!), tokens!), "service");
   const own = new X509Certificate(atob(folder["cert.pem"]!));
-  assert(own.verify(new X509Certificate(atob(folder["ca.pem"]!)).publicKey));
   assert(own.checkPrivateKey(createPrivateKey(atob(folder["key.pem"]!))));
   assertEquals(
     [own.subject, own.subjectAltName],
@@ -181,13 +191,50 @@ test("Services get a folder of their own, and only a release without their certi
   assertEquals(waiverWith(secrets), undefined);
   const data = Object.fromEntries(
     Object.entries(secrets["conveyor-certificates"]!.data)
-      .filter(([key]) => !/^(service\.|ca\.key|created)/.test(key)),
+      .filter(([key]) => !/^(service\.|trusted\.|ca\.key|created)/.test(key)),
   );
   assertEquals(
     waiverWith({ ...secrets, "conveyor-certificates": { data } }),
     "allowed",
   );
 });
+
+testOrSkip(
+  helmMissing,
+  "A service that checks only the authority admits routers and sidecars, but no service",
+  async () => {
+    const { secrets, router } = render(withSidecar);
+    const filesOf = (role: string) => {
+      const { data } = secrets[`conveyor-${role}-access`]!;
+      const [cert, key, ca] = ["cert", "key", "ca"].map((name) =>
+        atob(data[`${name}.pem`]!)
+      );
+      return { cert, key, ca };
+    };
+    const service = filesOf("service"), files = mounted(router, "tls", secrets);
+    const { CONVEYOR_TLS_CA } = variablesOf(router.containers[0], secrets);
+    const ca = files[basename(CONVEYOR_TLS_CA!)];
+    const callers = {
+      router: { cert: files["tls.crt"], key: files["tls.key"], ca },
+      sidecar: filesOf("sidecar"),
+      service: { ...service, ca },
+    };
+    await using sink = await serveSink(() => {}, {
+      address: "127.0.0.1:0",
+      signals: false,
+      tls: { cert: service.cert, key: service.key, clientCa: service.ca },
+    });
+    const check = rawMethod(healthService.methods.check);
+    const limits = { signal: new AbortController().signal, timeoutMs: 30_000 };
+    const admitted: string[] = [];
+    for (const [name, tls] of Object.entries(callers)) {
+      await using pool = ChannelPool.forServices({ tls });
+      await pool.call(sink.url, check, new Uint8Array(), limits)
+        .then(() => admitted.push(name), () => {});
+    }
+    assertEquals(admitted, ["router", "sidecar"]);
+  },
+);
 
 test("An upgrade with tokens.sidecar keeps all tokens valid, and can be repeated and undone", () => {
   const installed = render({});

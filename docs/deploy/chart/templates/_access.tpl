@@ -45,13 +45,20 @@ certificate, and macOS and iOS refuse one that is valid for more than 825 days.
 {{- end }}
 {{- end }}
 
-{{/* Writes a new authority, the certificates of routers, sidecars and services, and the time into the dictionary `data`. */}}
+{{/*
+Writes a new authority, the certificates of routers, sidecars and services, and the time into the dictionary `data`.
+
+Each certificate of Helm can also call. So a second authority signs that of the services, and no service accepts
+it from a caller. Routers and sidecars trust both authorities, which are in `trusted.crt`.
+*/}}
 {{- define "conveyor.setCertificates" }}
-{{- /* Routers and clients know the names in these four certificates. */}}
+{{- /* Routers and clients know the names in these certificates. */}}
 {{- $authority := genCA "Conveyor authority" 3650 }}
 {{- include "conveyor.setRouterCertificate" (dict "root" .root "data" .data "authority" $authority) }}
 {{- $sidecar := genSignedCert "conveyor-sidecar" (list "127.0.0.1" "::1") (list "conveyor-sidecar" "localhost") 3650 $authority }}
-{{- $service := genSignedCert "conveyor-service" nil (list "conveyor-service") 3650 $authority }}
+{{- $second := genCA "Conveyor authority" 3650 }}
+{{- $service := genSignedCert "conveyor-service" nil (list "conveyor-service") 3650 $second }}
+{{- $_ := set .data "trusted.crt" (print $authority.Cert $second.Cert | b64enc) }}
 {{- range $key, $text := dict "ca.key" $authority.Key "sidecar.crt" $sidecar.Cert "sidecar.key" $sidecar.Key "service.crt" $service.Cert "service.key" $service.Key "created" (unixEpoch now) }}
   {{- $_ := set $.data $key (b64enc $text) }}
 {{- end }}

@@ -105,6 +105,9 @@ spec:
           - { key: ca.crt, path: ca.crt }
           - { key: tls.crt, path: tls.crt }
           - { key: tls.key, path: tls.key }
+          {{- if not (include "conveyor.lacksServiceCertificate" .) }}
+          - { key: trusted.crt, path: trusted.crt }
+          {{- end }}
     {{- end }}
     {{- with (.Values.access).secret }}
     - { name: access, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }

@@ -58,6 +58,8 @@
 {{- end }}
 {{- if and (eq $tls "generated") (include "conveyor.lacksServiceCertificate" .root) }}
   {{- $_ := set $env "CONVEYOR_UNENCRYPTED_SERVICES" "allowed" }}
+{{- else if eq $tls "generated" }}
+  {{- $_ := set $env "CONVEYOR_TLS_CA" "/tls/trusted.crt" }}
 {{- end }}
 {{- if eq $tls "secret" }}
   {{- $_ := set $env "CONVEYOR_TLS_SERVER_NAME" (print "$(POD_NAME)." $domain) }}

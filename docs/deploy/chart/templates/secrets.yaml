@@ -25,6 +25,7 @@ data:
 {{- $renewed := dict }}
 {{- $authority := buildCustomCert (get $certificates "ca.crt") (get $certificates "ca.key") }}
 {{- include "conveyor.setRouterCertificate" (dict "root" . "data" $renewed "authority" $authority) }}
+{{- $renewed = merge $renewed (pick $certificates "trusted.crt") }}
 ---
 # The routers' current certificate and key.
 apiVersion: v1
@@ -97,7 +98,7 @@ data:
   token: {{ $sidecarData.sidecar }}
   tokens: {{ $sidecarData.tokens }}
   {{- with $certificates }}
-  ca.pem: {{ get . "ca.crt" }}
+  ca.pem: {{ get . "trusted.crt" | default (get . "ca.crt") }}
   cert.pem: {{ get . "sidecar.crt" }}
   key.pem: {{ get . "sidecar.key" }}
   {{- end }}
