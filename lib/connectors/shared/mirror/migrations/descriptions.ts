@@ -111,9 +111,10 @@ export class Descriptions {
       : undefined;
   }
 
-  /** True if any table has ever had this name. */
+  /** True if any table has ever had this name. A kill can leave the name of a new table without its entry. */
   async wasHeld(table: TableName): Promise<boolean> {
-    return await this.#load<string>(holderName(table)) !== undefined;
+    const id = await this.#load<string>(holderName(table));
+    return id !== undefined && await this.#load(entryName(id)) !== undefined;
   }
 
   hold(table: SourceTable): Promise<void> {
