@@ -77,19 +77,19 @@ export function connectionOf(
   };
 }
 
-/** True if the program leaves TLS to the folder, and registers an address that other machines can call. */
+/** True if the program leaves TLS to the folder, and registers an address that other machines can call. With `useTls`, a proxy has the TLS. */
 export function needsFolderTls(
   { address, tls }: ConnectorOptions,
   register: RegisterOptions,
 ): boolean {
-  if (tls !== undefined || register.useTls === false) return false;
+  if (tls !== undefined || register.useTls !== undefined) return false;
   const host = register.host ?? (address && hostIn(address));
   return host === undefined
     ? !routersOf(register).every(isLocalUrl)
     : !isLoopback(hostInUrl(host));
 }
 
-/** Refuses a caller that has another certificate of the authority. Helm cannot keep that of the services from calling. */
+/** Refuses a caller that has another certificate of the authority. */
 export function callerGate(): ReturnType<typeof headerGate> {
   return headerGate(({ certificateNames }) => {
     const isKnown = certificateNames().some((name) =>

@@ -12,7 +12,7 @@ export function requireEncrypted(
   rule: PlaintextRule,
 ): void {
   const check = (option: string, url: string): void => {
-    const fault = rule(url, "service");
+    const fault = rule(url, "sidecar's service");
     if (fault !== undefined) throw notAccepted(option, fault);
   };
   for (const { localEndpoint } of services) check("services", localEndpoint);

@@ -22,6 +22,24 @@ export const serviceTlsMutants: readonly Mutant[] = [{
     to: "if (false) return",
   }],
 }, {
+  name: "service tls: a stored sidecar gets a token in plain text",
+  job,
+  filter: "stored sidecar",
+  edits: [{
+    file: "lib/core/net/channel_pool.ts",
+    from: "rule?.(url, server)",
+    to: "this.#callsServices && rule?.(url, server)",
+  }],
+}, {
+  name: "service tls: the chart's services can call each other",
+  job: "deploy/chart_tokens",
+  filter: "checks only the authority",
+  edits: [{
+    file: "docs/deploy/chart/templates/_access.tpl",
+    from: "3650 $second",
+    to: "3650 $authority",
+  }],
+}, {
   name: "service tls: the kit admits each certificate of the authority",
   job,
   filter: "admits only",

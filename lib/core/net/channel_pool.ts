@@ -23,8 +23,8 @@ import { messageBytesMax } from "./limits.ts";
 import { asOversized } from "./runtime/oversized.ts";
 import { wantedServer, type WantingDial } from "./tls/server_names.ts";
 import {
-  allowsPlaintext,
-  type PlaintextRule,
+  plaintextRuleKey,
+  type RuledDial,
 } from "./access/plaintext_services.ts";
 
 /**
@@ -72,7 +72,7 @@ function secretOf(callee: Callee): string | undefined {
 
 /** The connections of one node. */
 export class ChannelPool implements AsyncDisposable {
-  readonly #options: ConnectOptions;
+  readonly #options: ConnectOptions & RuledDial;
   /** By URL. A call for a router never takes a connection that has accepted the certificate of another server. */
   readonly #connections: Record<Server, Map<string, Connection>> = {
     router: new Map(),
@@ -84,22 +84,20 @@ export class ChannelPool implements AsyncDisposable {
   #incarnations = 0;
   /** Sent only with calls of `ownServices`. */
   #nodeToken: ConnectOptions["bearerToken"];
-  /** Set in a pool that calls services too. */
-  #plaintextRule: PlaintextRule | undefined;
+  #callsServices = false;
 
   /** `options` apply to all connections. */
-  constructor(options: ConnectOptions & WantingDial = {}) {
+  constructor(options: ConnectOptions & WantingDial & RuledDial = {}) {
     this.#options = options;
   }
 
   /** A pool that calls services too. They never get the token, which would give them its role. */
   static forServices(
-    { bearerToken, ...options }: ConnectOptions,
-    plaintextRule: PlaintextRule = allowsPlaintext,
+    { bearerToken, ...options }: ConnectOptions & RuledDial,
   ): ChannelPool {
     const pool = new ChannelPool(options);
     pool.#nodeToken = bearerToken;
-    pool.#plaintextRule = plaintextRule;
+    pool.#callsServices = true;
     return pool;
   }
 
@@ -230,7 +228,8 @@ export class ChannelPool implements AsyncDisposable {
     const connections = this.#connections[server];
     const known = connections.get(url);
     if (known !== undefined) return known.channel;
-    const fault = server !== "router" && this.#plaintextRule?.(url, server);
+    const rule = this.#options[plaintextRuleKey];
+    const fault = server !== "router" && rule?.(url, server);
     if (fault) return Promise.reject(notInPlaintext(fault));
     return this.#dial(url, connections, {
       ...ownServices.test(path) && quickPings,
@@ -240,7 +239,7 @@ export class ChannelPool implements AsyncDisposable {
 
   #serverOf(callee: Callee, path: string): Server {
     if (typeof callee !== "string") return "sidecar";
-    return this.#plaintextRule && !ownServices.test(path)
+    return this.#callsServices && !ownServices.test(path)
       ? "service"
       : "router";
   }

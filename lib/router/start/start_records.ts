@@ -298,7 +298,7 @@ export async function startRecords(
 
 /** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
 async function openTargets(
-  { nodeId, dataDir, dial, grants, guard, local, bounds, founders }:
+  { nodeId, dataDir, dial, grants, local, bounds, founders }:
     ResolvedRouterOptions,
   node: StartedNode,
   started: StartedParts,
@@ -309,7 +309,7 @@ async function openTargets(
     ChannelPool.forServices({
       connectTimeoutMs: serviceConnectTimeoutMs,
       ...dial,
-    }, guard.plaintextRule),
+    }),
   );
   const outlets = await PulledStages.open(nodeId, dataDir);
   const workers = started.add(

@@ -13,9 +13,12 @@ import { CoordinatorClient } from "../../../clients/coordinator_client.ts";
 import { RegistryClient } from "../../../clients/registry_client.ts";
 import { issued } from "../../../lib/cli/commands/access/certificates.ts";
 import { createFolders } from "../../../lib/cli/commands/access/folders.ts";
+import { Guard } from "../../../lib/core/net/access/guard.ts";
 import { ChannelPool } from "../../../lib/core/net/channel_pool.ts";
+import { askSidecars } from "../../../lib/router/ask_sidecars.ts";
 import { RouterServer } from "../../../lib/router/router_server.ts";
 import { serveSink } from "../../../lib/sdk/mod.ts";
+import { Sidecar } from "../../../lib/sidecar/sidecar.ts";
 import { resolveSidecarOptions } from "../../../lib/sidecar/sidecar_options.ts";
 import { rawMethod } from "../../../proto/service.ts";
 import { healthService, pushService } from "../../../proto/services.ts";
@@ -133,7 +136,7 @@ test("a service of the kit needs no option for TLS, and admits only routers, sid
     sidecars: pairOf("sidecars"),
     operator: pairOf("operator"),
     services: pairOf("services"),
-    // As the chart's certificate of the services, it has the usage clientAuth.
+    // It has the usage clientAuth.
     other: await issued(authority, "other", []),
     nobody: {},
   };
@@ -161,6 +164,56 @@ test("on loopback, a service takes only the token and the authority from the fol
   await router.apply("mail");
   await router.push("near");
   assertEquals([sink.url.split(":")[0], arrived], ["http", ["near"]]);
+});
+
+test("behind a proxy with TLS, a service takes no certificate from the folder", async () => {
+  await using router = await startRouter();
+  await using sink = await startSink(router.url, [], { useTls: true });
+  assertEquals(sink.url.split(":")[0], "http");
+  assertStringIncludes(await router.run("services"), " yes");
+});
+
+test("a sidecar calls a service beyond loopback that has the files of the folder", async () => {
+  await using router = await startRouter();
+  const arrived: string[] = [];
+  await using sink = await serveSink(({ text }) => void arrived.push(text), {
+    address: "127.0.0.1:0",
+    signals: false,
+    tls: { ...pairOf("services"), clientCa: read("services/ca.pem") },
+  });
+  const url = `https://[${far}]:${new URL(sink.url).port}`;
+  await using sidecar = new Sidecar({
+    sidecarId: "pod",
+    routers: router.url,
+    grpcAddr: "127.0.0.1:0",
+    httpAddr: "",
+    services: [{ name: "mail", type: "sink", url }],
+    settings: settingsOf("sidecars"),
+  });
+  await sidecar.start();
+  await router.apply("mail");
+  await router.push("through the sidecar");
+  assertEquals(arrived, ["through the sidecar"]);
+});
+
+test("without the waiver, a router asks no stored sidecar in plain text", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  let connections = 0;
+  const accepted = Array.fromAsync(listener, (connection) => {
+    connections++;
+    connection.close();
+  });
+  const endpoint = `http://[${far}]:${listener.addr.port}`;
+  const [{ answer }] = await askSidecars([{ sidecarId: "pod", endpoint }], {
+    method: rawMethod(healthService.methods.check),
+    request: new Uint8Array(),
+    timeoutMs: 5_000,
+    dial: new Guard(settingsOf("routers")).dial,
+  });
+  listener.close();
+  await accepted;
+  assertEquals(connections, 0);
+  assertStringIncludes(answer.message, "needs TLS");
 });
 
 test("a router with TLS refuses a service and a sidecar in plain text", async () => {
@@ -194,7 +247,7 @@ test("a router with TLS refuses a service and a sidecar in plain text", async ()
       services: [{ name: "mail", type: "sink", url: `http://[${far}]:50061` }],
       settings: settingsOf("sidecars", access),
     });
-  assertThrows(sidecar, Error, "needs TLS");
+  assertThrows(sidecar, Error, "https:// in --local-services");
   sidecar({ unencryptedServices: true });
 });
 

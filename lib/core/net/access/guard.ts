@@ -46,7 +46,11 @@ import {
   type Protection,
   protectionOf,
 } from "./exposure.ts";
-import { type PlaintextRule, plaintextRuleOf } from "./plaintext_services.ts";
+import {
+  type PlaintextRule,
+  plaintextRuleKey,
+  plaintextRuleOf,
+} from "./plaintext_services.ts";
 import { refuseUnknownOptions } from "../../../base/unknown_options.ts";
 
 /** New certificates and tokens for a running router or sidecar. An absent item stays as it is. */
@@ -105,6 +109,7 @@ export class Guard {
     this.#dialTls = dialTls;
     this.dial = {
       ...dialOf(dialTls, grpc.tls),
+      ...grpc.tls && { [plaintextRuleKey]: this.plaintextRule },
       ...this.#nodeToken ? { bearerToken: () => this.#nodeToken! } : {},
     };
   }

@@ -7,12 +7,25 @@ import type { ProtectingSettings } from "./exposure.ts";
 /** Says why `url` gets no record. Undefined if it may get records. */
 export type PlaintextRule = (
   url: string,
-  callee: "service" | "sidecar",
+  callee: keyof typeof steps,
 ) => string | undefined;
 
 export const allowsPlaintext: PlaintextRule = () => undefined;
 
-const folders = { service: "services", sidecar: "sidecars" } as const;
+/** The key of the rule among the options of a pool. Programs cannot set it. */
+export const plaintextRuleKey: unique symbol = Symbol("plaintext rule");
+
+export interface RuledDial {
+  readonly [plaintextRuleKey]?: PlaintextRule;
+}
+
+const steps = {
+  service: "Copy access/services to the service as ./access",
+  sidecar:
+    "Copy access/sidecars to the sidecar as ./access, and start it without --tls disabled",
+  "sidecar's service":
+    "Let the service serve TLS with the files of access/services, and name it with https:// in --local-services",
+} as const;
 
 export function plaintextRuleOf(
   { grpc, access }: ProtectingSettings,
@@ -27,7 +40,7 @@ function plaintextFault(
   const isPlain = URL.parse(url)?.protocol === "http:";
   if (!isPlain || isLocalUrl(url)) return undefined;
   return `${quote(url)} is beyond loopback, which needs TLS. ` +
-    `Copy access/${folders[callee]} to the ${callee} as ./access. ` +
+    `${steps[callee]}. ` +
     '"conveyor access renew" writes that folder. In a closed network, ' +
     "give routers and sidecars CONVEYOR_UNENCRYPTED_SERVICES=allowed instead";
 }

@@ -1,6 +1,7 @@
 /** TLS options for connections to services and other nodes. */
 import type { ClientTlsOptions, ConnectOptions } from "../channel_options.ts";
 import { requiredObject } from "../../../base/options.ts";
+import type { RuledDial } from "../access/plaintext_services.ts";
 import type { ServerTlsOptions } from "./server_options.ts";
 import { requireCertificates, requireKeyPair } from "../runtime/pem.ts";
 
@@ -8,7 +9,7 @@ import { requireCertificates, requireKeyPair } from "../runtime/pem.ts";
  * How a router or sidecar proves its role to other routers and sidecars. Services must not get the
  * token: `ChannelPool.forServices` keeps it from them.
  */
-export type Dial = Pick<ConnectOptions, "tls" | "bearerToken">;
+export type Dial = Pick<ConnectOptions, "tls" | "bearerToken"> & RuledDial;
 
 /** Checks `dialTls` and adds the server's own certificate, for peers that require one. */
 export function dialOf(
