@@ -9,11 +9,11 @@ import {
   type Machine,
   Machines,
   machinesMissing,
+  startQuiet,
 } from "../fixtures/net/machines.ts";
 import {
   installPython,
   mailSink,
-  startQuiet,
   wetTransform,
 } from "../fixtures/net/manual_services.ts";
 import { NumbersLoad, numbersPeer } from "../fixtures/net/numbers_load.ts";

@@ -1,7 +1,10 @@
 /** The examples beyond loopback, with the folder `access/services`. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { Machines, machinesMissing } from "../../fixtures/net/machines.ts";
-import { startQuiet } from "../../fixtures/net/manual_services.ts";
+import {
+  Machines,
+  machinesMissing,
+  startQuiet,
+} from "../../fixtures/net/machines.ts";
 import type { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { until } from "../../fixtures/time/until.ts";
 
