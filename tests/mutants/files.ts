@@ -189,7 +189,7 @@ export const fileMutants: readonly Mutant[] = [{
     to: "false)",
   }],
   job: "integration/formats/refused_files",
-  filter: "windows-1252",
+  filter: "with accents",
 }, {
   name: "files: exact decimals become doubles in Parquet",
   edits: [{

@@ -29,7 +29,7 @@ const files = [
   [
     "a.csv",
     Buffer.from("town\nK\xf6ln\n", "latin1"),
-    /--encoding windows-1252(?![^]*--append)/,
+    /--encoding windows-1252/,
     "--encoding windows-1252",
   ],
   [
@@ -73,6 +73,15 @@ for (const [name, bytes, cause, flags] of files) {
     assertEquals(folder.lines("out.jsonl"), ['{"town":"Köln"}']);
   });
 }
+
+Deno.test("copy offers no append that leaves out the rows with accents", async () => {
+  using folder = new CopyFolder();
+  const bytes = Buffer.from("town\nUlm\nK\xf6ln\n", "latin1");
+  Deno.writeFileSync(`${folder.path}/a.csv`, bytes);
+  const step = /--encoding windows-1252.*\n.*copy again\n$/;
+  await mend(folder, "copy a.csv out.jsonl", step, "--encoding=windows-1252");
+  assertEquals(folder.lines("out.jsonl").length, 2);
+});
 
 Deno.test("a header with a number needs one flag", async () => {
   using folder = new CopyFolder().write("a.csv", "city,0\nLeeds,12\n");
