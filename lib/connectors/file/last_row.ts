@@ -69,6 +69,7 @@ async function hasWholeRows(
   options: ReadOptions,
 ): Promise<boolean> {
   const rows = new RowList();
+  rows.hasWholeStart = true;
   const steps = readWholeFile(
     new RowReader(format, options, rows, from),
     (byte) => readAt(file, byte, readChunkBytes),

@@ -144,6 +144,11 @@ export class FileRecords implements PartOutput {
     return this.#rows.lines;
   }
 
+  /** A pipe can begin with less. Its title is then unreadable. */
+  get hasWholeStart(): boolean {
+    return true;
+  }
+
   get sample(): PartOutput["sample"] {
     const sample = this.#typing?.sample;
     return sample && ((row) => sample(this.#flattens ? flatRow(row) : row));

@@ -19,6 +19,7 @@ export class FirstRows {
     readerFor: (out: RowOutput) => FormatReader,
     sample: (payload: Uint8Array) => void,
   ) {
+    this.#rows.hasWholeStart = true;
     this.#reader = readerFor(this.#rows);
     this.#sample = sample;
   }

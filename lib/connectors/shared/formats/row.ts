@@ -63,6 +63,8 @@ export interface RowOutput {
   json?(): boolean;
   /** If set, it gets the payloads of the first rows of CSV, TSV or JSON before `endRow` does. */
   readonly sample?: ((payload: Uint8Array) => void) | undefined;
+  /** True if the first chunk has the first lines whole, as that of a file has. With `sample`, it always has. */
+  readonly hasWholeStart?: boolean;
   /** If set, a plain row goes there, and ends with `endLine`. */
   readonly lines?: LineMaker | undefined;
   /** A file with a schema has its own maker of lines. The output decides when that becomes its `lines`. */

@@ -15,6 +15,7 @@ export interface Row {
 
 export class RowList implements PartOutput {
   payload: ByteWriter = new ByteWriter();
+  hasWholeStart = false;
   #rows: Row[] = [];
   #start = 0;
   #part: Part | undefined;

@@ -151,6 +151,9 @@ function readerOf(
   const lines = (format: Format, given = options): FormatReader =>
     new LineRows(format, given, out, from);
   const table = (format: "csv" | "tsv", settle = (it: ReadOptions) => it) => {
+    if (!out.sample && !out.hasWholeStart) {
+      return lines(format, settle(options));
+    }
     const given = withTitle(start, settle(options));
     const title = titleIn(format, start, given);
     if (!title) return lines(format, given);

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import type { Format } from "../../../../../lib/connectors/shared/formats/format.ts";
 import { lineBytesMax } from "../../../../../lib/connectors/shared/formats/limits.ts";
-import { rowsOf, shown } from "../../../../fixtures/formats/rows.ts";
+import { fileRows, rowsOf, shown } from "../../../../fixtures/formats/rows.ts";
 import { testSeeds } from "../../../../fixtures/test_seed.ts";
 
 function read(
@@ -12,7 +12,7 @@ function read(
   given = {},
 ): string[] {
   const bytes = typeof input === "string" ? Buffer.from(input) : input;
-  return rowsOf(format, bytes, given).map(shown);
+  return rowsOf(format, bytes, given, { rows: fileRows() }).map(shown);
 }
 
 Deno.test("RowReader reads one table in the forms that people save", () => {

@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { advised } from "../../../../../lib/base/problem.ts";
 import { assertEquals, assertMatch } from "@std/assert";
+import type { Position } from "../../../../../lib/connectors/shared/formats/row.ts";
 import { summedRowsMax } from "../../../../../lib/connectors/shared/formats/table_warnings.ts";
-import { RowList } from "../../../../../lib/connectors/shared/formats/row_list.ts";
-import { rowsOf, shown } from "../../../../fixtures/formats/rows.ts";
+import { fileRows, rowsOf, shown } from "../../../../fixtures/formats/rows.ts";
 import {
   rowsXml,
   workbookOf,
@@ -12,8 +12,7 @@ import {
 
 function csvRead(text: string, options = {}) {
   const warnings: string[] = [];
-  const rows = new RowList(
-    undefined,
+  const rows = fileRows(
     (message, details = {}, problem) =>
       warnings.push(
         `${advised(message, problem?.advice)} ${
@@ -265,11 +264,10 @@ Deno.test("a title gives the same result in CSV as in a sheet, also after a rest
     assertEquals(csv!.texts, expected, title);
     assertEquals(sheet!.texts.map(unquoted), expected.map(unquoted), title);
     assertEquals(csv!.warnings, sheet!.warnings);
-    const bytes = Buffer.from(text), rows = rowsOf("csv", bytes);
-    assertEquals(
-      rowsOf("csv", bytes, {}, { from: rows[0]!.end }),
-      rows.slice(1),
-    );
+    const read = (from?: Position) =>
+      rowsOf("csv", Buffer.from(text), {}, { from, rows: fileRows() });
+    const [first, ...others] = read();
+    assertEquals(read(first!.end), others);
   }
 });
 
