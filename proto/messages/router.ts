@@ -558,7 +558,11 @@ export interface Edge {
 
 /** Settings of a lookup stage. */
 export interface LookupConfig {
-  /** Metadata fields of the record that form the key, in this order. */
+  /**
+   * The fields that form the key, in this order: `json.PATH`, `metadata.NAME`,
+   * or a bare name. That is a metadata entry for a service, and a record part
+   * for a database.
+   */
   keyFields: string[];
   /**
    * Prefix for the names of the data found, when it is added to the metadata.
@@ -1290,6 +1294,11 @@ export interface StageStatus {
   recordsSkipped?: bigint | undefined;
   /** The names that belong to `trouble`. */
   related: Related[];
+  /**
+   * How many of the finished records a lookup passed on or dropped because it
+   * found nothing. Absent if there are none.
+   */
+  recordsMissed?: bigint | undefined;
 }
 
 /** Why a stage that limits its pipeline is no faster. */

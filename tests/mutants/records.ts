@@ -177,6 +177,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "answer",
   }],
 }, {
+  name: "a lookup service gets no key from the payload",
+  job: "lib/core/flow/lookups",
+  edits: [{
+    file: "lib/core/flow/calls/lookup_call.ts",
+    from: "addsParts ? this.#withParts() : undefined",
+    to: "undefined",
+  }],
+}, {
   name: "flow reopens a cached record when the rest of its lookup fails",
   job: "lib/core/flow/lookups",
   filter: "from the cache once",

@@ -52,7 +52,7 @@ export class StageCounters {
   dropped = 0;
   /** Records that the stage has sent again, although its target may have them. */
   repeated = 0;
-  /** Records that a lookup passed on without an answer. */
+  /** Records that a lookup passed on or dropped because it found nothing. */
   missed = 0;
   /** Answered calls, and their total duration. */
   calls = 0;

@@ -29,6 +29,7 @@ export function statusOf(stage: StageReport, skipped = 0): StageStatus {
     oldestMs: BigInt(Math.round(stage.oldestMs)),
     recordsRepeated: BigInt(stage.repeated),
     ...skipped > 0 && { recordsSkipped: BigInt(skipped) },
+    ...stage.missed > 0 && { recordsMissed: BigInt(stage.missed) },
     ...stage.advice && { advice: stage.advice },
     ...stage.limit && { limit: stage.limit },
   };

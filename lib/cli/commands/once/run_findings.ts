@@ -39,7 +39,7 @@ export function findingsOf(
   for (const { planned, stage, dropped, missed, processed } of stages) {
     if (dropped > 0 && dropsInOutage(planned)) {
       warnings.push(`Records dropped by ${dropText(planned)}: ${dropped}`);
-    } else if (missed > 0 && missed >= processed) {
+    } else if (missed > dropped && missed >= processed) {
       warnings.push(
         `The lookup ${
           quote(stage)

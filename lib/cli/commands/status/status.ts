@@ -66,10 +66,11 @@ function latencyText(form: Form): string {
 }
 
 /** A form has these counts only if they are above 0. */
-const rareCounts = [["SKIPPED", "records_skipped"], [
-  "REPEATED",
-  "records_repeated",
-]] as const;
+const rareCounts = [
+  ["MISSED", "records_missed"],
+  ["SKIPPED", "records_skipped"],
+  ["REPEATED", "records_repeated"],
+] as const;
 
 /** The columns of records that ended here. Each is shown only if it tells something. */
 function endedColumns(forms: readonly Form[]): Column[] {

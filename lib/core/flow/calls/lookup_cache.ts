@@ -6,6 +6,7 @@
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { cachedText } from "../../../../proto/text_cache.ts";
 import type { LaneBatch } from "./lane_batch.ts";
+import { type KeyParts, keyPartsOf, noKeyParts } from "./lookup_keys.ts";
 
 /** Bytes of a lookup stage's cache, and of one cached answer. */
 export const lookupCacheBytesMax = 64 * 1024 * 1024;
@@ -116,25 +117,36 @@ export function cachedIn(
 ): IsCached {
   return (batch, position, nowMs) => {
     const { view } = batch.buffer(position);
-    const key = lookupCacheKey(view, batch.indexes[position]!, keyFields);
+    const i = batch.indexes[position]!;
+    let parts: KeyParts;
+    try {
+      parts = keyPartsOf(view, i, keyFields);
+    } catch {
+      // The call fails this record.
+      return false;
+    }
+    const key = lookupCacheKey(view, i, keyFields, parts);
     return key !== undefined && cache.get(key, nowMs) !== undefined;
   };
 }
 
 /**
- * The cache key of record `i`: the values of its key fields. They come from the metadata, and those of "key" and
- * "record_type" from the record itself. Undefined if a value is missing. The service may have it from elsewhere, so
- * its answer is not cached.
+ * The cache key of record `i`: the values of its key fields. They come from `parts` or the metadata, and those of
+ * "key" and "record_type" from the record itself. Undefined if a value is missing. The service may have it from
+ * elsewhere, so its answer is not cached.
  */
 export function lookupCacheKey(
   view: RecordView,
   i: number,
   keyFields: readonly string[],
+  parts: KeyParts = noKeyParts,
 ): string | undefined {
-  if (keyFields.length === 1) return fieldValue(view, i, keyFields[0]!);
+  if (keyFields.length === 1) {
+    return parts.get(keyFields[0]!) ?? fieldValue(view, i, keyFields[0]!);
+  }
   const values: string[] = [];
   for (const field of keyFields) {
-    const value = fieldValue(view, i, field);
+    const value = parts.get(field) ?? fieldValue(view, i, field);
     if (value === undefined) return undefined;
     values.push(value);
   }

@@ -3,6 +3,7 @@
  * Calls a lookup and adds the metadata that it found to each record. If it found nothing, the settings of the stage
  * decide about the record. With a cache, only records without a cached answer are sent.
  */
+import { messageOf } from "../../../base/errors.ts";
 import { callIds, joinTagged } from "./equal_ids.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { nothingFound } from "../failure.ts";
@@ -12,6 +13,12 @@ import {
   type LookupCache,
   lookupCacheKey,
 } from "./lookup_cache.ts";
+import {
+  keyPartEntries,
+  type KeyParts,
+  keyPartsOf,
+  namesKeyPart,
+} from "./lookup_keys.ts";
 import { ResultMatch } from "./result_match.ts";
 import type { LookupResultView } from "../../records/lookup_result_view.ts";
 import { LookupStatus } from "../../../../proto/messages/lookup.ts";
@@ -49,6 +56,10 @@ export class LookupCall implements StageCall {
   /** Answers from the cache or the service, by position. */
   readonly #answers: (LookupAnswer | undefined)[];
   readonly #isTagged: boolean;
+  /** The key parts that the request adds to each record, by position. */
+  readonly #parts: Map<number, KeyParts> = new Map();
+  /** Why the key of a record cannot be read, by position. Such a record is not sent. */
+  readonly #keyFaults: Map<number, string> = new Map();
   #missed = 0;
 
   /** `stageHash` identifies the stage in lineages. `cache` is shared by the lanes of the stage. */
@@ -76,13 +87,18 @@ export class LookupCall implements StageCall {
 
   encode(_batchId: string, nowMs: number): Uint8Array | undefined {
     const { selector, lookup } = this.#settings;
-    if (this.#cache !== undefined) {
+    // A connector reads its keys itself.
+    const addsParts = !selector.hosted && lookup.keyFields.some(namesKeyPart);
+    if (addsParts) this.#readParts();
+    if (addsParts || this.#cache !== undefined) {
       this.sent = this.positions.filter((position) =>
-        !this.#isKnown(position, nowMs)
+        !this.#keyFaults.has(position) && !this.#isKnown(position, nowMs)
       );
       if (this.sent.length === 0) return undefined;
     }
-    if (this.#isTagged) joinTagged(join, this.#batch, this.sent);
+    const rewritten = addsParts ? this.#withParts() : undefined;
+    if (this.#isTagged) joinTagged(join, this.#batch, this.sent, rewritten);
+    else if (rewritten) join.addAll(rewritten);
     else this.#batch.joinTo(join, this.sent);
     const request = join.lookupRequest(
       selector.serviceName,
@@ -97,6 +113,10 @@ export class LookupCall implements StageCall {
     const view = this.#views.lookups.take();
     if (answer !== undefined) {
       this.#readResults(view.reset(answer).addResponse(), nowMs);
+    }
+    for (const [position, message] of this.#keyFaults) {
+      const failure = { code: "INVALID_ARGUMENT", message };
+      this.#batch.fail(position, RecordStatus.FailedForGood, failure);
     }
     const dropped: number[] = [];
     const outputs = this.#merge(dropped);
@@ -113,8 +133,32 @@ export class LookupCall implements StageCall {
     };
   }
 
+  #readParts(): void {
+    const { keyFields } = this.#settings.lookup;
+    for (const position of this.positions) {
+      const { view } = this.#batch.buffer(position);
+      const i = this.#batch.indexes[position]!;
+      try {
+        this.#parts.set(position, keyPartsOf(view, i, keyFields));
+      } catch (error) {
+        this.#keyFaults.set(position, messageOf(error));
+      }
+    }
+  }
+
+  /** The records to send, with their key parts in the metadata. */
+  #withParts(): RecordRewriter {
+    rewriter.reset();
+    for (const position of this.sent) {
+      const { view } = this.#batch.buffer(position);
+      const entries = keyPartEntries(this.#parts.get(position)!);
+      rewriter.add(view, this.#batch.indexes[position]!, entries);
+    }
+    return rewriter;
+  }
+
   #isKnown(position: number, nowMs: number): boolean {
-    const key = this.#cacheKey(position);
+    const key = this.#cache && this.#cacheKey(position);
     const answer = key === undefined ? key : this.#cache!.get(key, nowMs);
     if (answer !== undefined) this.#answers[position] = answer;
     return answer !== undefined;
@@ -125,6 +169,7 @@ export class LookupCall implements StageCall {
       this.#batch.buffer(position).view,
       this.#batch.indexes[position]!,
       this.#settings.lookup.keyFields,
+      this.#parts.get(position),
     );
   }
 
@@ -196,6 +241,7 @@ export class LookupCall implements StageCall {
       if (answer === "miss" && onMiss === "error") {
         batch.fail(position, RecordStatus.Failed, nothingFound);
       } else if (answer === "miss" && onMiss === "drop") {
+        this.#missed++;
         batch.setOutputs(position, 0, 0);
         dropped.push(position);
       } else {

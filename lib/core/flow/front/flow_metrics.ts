@@ -53,6 +53,12 @@ const stageMetrics: readonly (readonly [
     ({ dropped }) => dropped,
   ],
   [
+    "lookup_misses_total",
+    "counter",
+    "Records that a lookup passed on or dropped because it found nothing.",
+    ({ missed }) => missed,
+  ],
+  [
     "repeated_total",
     "counter",
     "Records that a stage sent again although its target may have them: after a call without an answer, or in a repair.",

@@ -354,3 +354,53 @@ Deno.test("Flow makes no dead letter in the outage of a lookup with a cache", ()
     }
   }
 });
+
+for (const cacheMs of [0, 60_000]) {
+  Deno.test(`Flow gives a lookup service keys from the payload and the metadata, with a cache of ${cacheMs} ms`, () => {
+    const world = new FlowWorld();
+    const keyFields = ["json.to.city", "metadata.lang"];
+    world.serve("archive", writesAll);
+    world.serve("enrich", (records) => ({
+      results: records.map(({ id, metadata }) => {
+        const key = keyFields.map((field) => metadata[field]);
+        if (key.includes(undefined)) return { originalId: id, status: 2 };
+        const lookupData = { name: encoder.encode(key.join()) };
+        return { originalId: id, status: 1, lookupData };
+      }),
+    }));
+    const settings = lookup(LookupMissPolicy.PassThrough, cacheMs).lookup!;
+    world.flow.setPipeline(
+      through("lookup", { lookup: { ...settings, keyFields } }),
+    );
+    const source = world.source();
+    const trips = [
+      ['{"to":{"city":"bern"}}', {}],
+      ['{"to":{"city":12345678901234567890}}', {}],
+      ['{"to":{"city":"bern"},"n":2}', {}],
+      ["no JSON", {}],
+      ["no JSON", { "json.to.city": "ulm" }],
+      ['{"to":null}', {}],
+    ] as const;
+    trips.forEach(([text, more], n) => {
+      const metadata = { lang: "de", ...more };
+      source.push([order(n + 1, { payload: encoder.encode(text), metadata })]);
+      assert(world.time.runUntil(() => source.acks.length > n, 1_000));
+    });
+    assertEquals(
+      world.callsOf("archive").flatMap(({ records }) =>
+        records.map(({ metadata }) => metadata)
+      ),
+      [
+        { lang: "de", "city.name": "bern,de" },
+        { lang: "de", "city.name": "12345678901234567890,de" },
+        { lang: "de", "city.name": "bern,de" },
+        { lang: "de", "json.to.city": "ulm", "city.name": "ulm,de" },
+        { lang: "de" },
+      ],
+    );
+    assertEquals(world.callsOf("enrich").length, cacheMs > 0 ? 4 : 5);
+    const { missed, deadLettered } = world.flow.report("orders")!.stages
+      .get("enrich")!;
+    assertEquals({ missed, deadLettered }, { missed: 1, deadLettered: 1 });
+  });
+}
