@@ -13,7 +13,7 @@ import {
 } from "../../proto/messages/lookup.ts";
 import { lookupService } from "../../proto/services.ts";
 import { systemClock } from "../base/clock.ts";
-import { invalidArgument, messageOf, quote } from "../base/errors.ts";
+import { invalidArgument, quote } from "../base/errors.ts";
 import { booleanOption, requiredFunction } from "../base/options.ts";
 import { blamesRecord, invalidOutput } from "../base/thrown_errors.ts";
 import { withViews } from "../core/records/plain_views.ts";
@@ -21,6 +21,7 @@ import type { Handlers } from "../core/net/rpc/handler.ts";
 import { throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
 import { outcomeOfCall } from "./call_outcome.ts";
+import { describeException } from "./exceptions.ts";
 import { checkOptionNames } from "./option_names.ts";
 import { workInOrder } from "./record_order.ts";
 import { RecordSchema, SchemaMismatch } from "./record_schema.ts";
@@ -222,7 +223,7 @@ function answerOf(
 function failureOf(error: unknown, mayBlame = true): Finding {
   return {
     status: LookupStatus.Error,
-    errorMessage: messageOf(error),
+    errorMessage: describeException(error),
     ...mayBlame && blamesRecord(error) && { recordAtFault: true },
   };
 }

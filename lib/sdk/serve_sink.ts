@@ -9,6 +9,7 @@ import { sinkService } from "../../proto/services.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { optionalFunctions, requiredObject } from "../base/options.ts";
 import type { CallHeaders } from "./call_headers.ts";
+import { describeException } from "./exceptions.ts";
 import { checkOptionNames } from "./option_names.ts";
 import type { notTried } from "./record_order.ts";
 import { RecordSchema } from "./record_schema.ts";
@@ -155,7 +156,12 @@ export async function serveSink<Json = any>(
   const flushes = flushesOf(handlers, resolved.report);
   return await serveHandlers(
     sinkService,
-    sinkHandlers(handlers, { ...resolved, schema }, exactlyOnce, flushes),
+    sinkHandlers(
+      handlers,
+      { ...resolved, schema, describe: describeException },
+      exactlyOnce,
+      flushes,
+    ),
     options,
     { finish: () => flushes.close() },
   );

@@ -14,7 +14,7 @@ import {
 } from "../../proto/messages/transform.ts";
 import type { Service } from "../../proto/service.ts";
 import { transformService } from "../../proto/services.ts";
-import { Code, hasCode, invalidArgument, messageOf } from "../base/errors.ts";
+import { Code, hasCode, invalidArgument } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import {
   requiredFunction,
@@ -34,6 +34,7 @@ import { holdWaiting, throwIfOfCall, throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
 import { outcomeOfCall } from "./call_outcome.ts";
 import { encodableResults } from "./encodable_results.ts";
+import { describeException } from "./exceptions.ts";
 import { asStageInput, type PlainRecord } from "../core/records/plain_views.ts";
 import { heldBack, KeyedWork, notTried, workInOrder } from "./record_order.ts";
 import { checkOptionNames } from "./option_names.ts";
@@ -379,7 +380,7 @@ function errorOf(record: ConveyorRecord, error: unknown): Result {
   return {
     originalId: record.id,
     status: TransformStatus.Error,
-    errorMessage: messageOf(error),
+    errorMessage: describeException(error),
     recordAtFault: blamesRecord(error),
   };
 }

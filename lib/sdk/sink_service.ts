@@ -23,6 +23,7 @@ import { overlapped } from "../core/net/rpc/overlapped.ts";
 import { holdWaiting, throwIfOfCall, throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
 import { outcomeOfCall } from "./call_outcome.ts";
+import type { DescribeError } from "./exceptions.ts";
 import {
   type BatchWork,
   heldBack,
@@ -45,11 +46,14 @@ interface SinkSettings
   extends
     Pick<ResolvedConnectorOptions, "id" | "concurrency" | "order" | "report"> {
   readonly schema?: RecordSchema | undefined;
+  /** @default the error's message */
+  readonly describe?: DescribeError;
 }
 
 export function sinkHandlers<Json>(
   sink: ServedSink<Json>,
-  { id, concurrency, order, report, schema }: SinkSettings,
+  { id, concurrency, order, report, schema, describe = messageOf }:
+    SinkSettings,
   exactlyOnce: boolean,
   flushes: SinkFlush = flushesOf(sink, report),
   viewed: typeof withViews = withViews,
@@ -73,12 +77,12 @@ export function sinkHandlers<Json>(
     const context = { options, signal: call.signal, headers: headersOf(call) };
     if (sink.writeBatch) {
       const all = records.map(viewed);
-      return flushes.during(writeTogether(writeAll, all, context));
+      return flushes.during(writeTogether(writeAll, all, context, describe));
     }
     const acceptsNotTried = options?.acceptsNotTried ?? false;
     const how = { concurrency, order, acceptsNotTried, call };
     const one = (record: Record) => writeOne(viewed(record), context);
-    return flushes.during(writeEach(one, records, how));
+    return flushes.during(writeEach(one, records, how, describe));
   };
   /** The calls that need a flush. */
   const calls = { begun: 0, ended: 0 };
@@ -100,7 +104,7 @@ export function sinkHandlers<Json>(
       if (!outcomes.some(({ success }) => success)) return outcomes;
       return await abortable(flush(), signal).then(() => outcomes, (error) => {
         const wasAlone = calls.begun === endedBefore + 1;
-        return afterFailedFlush(outcomes, error, options, wasAlone);
+        return afterFailedFlush(outcomes, error, options, wasAlone, describe);
       });
     } finally {
       calls.ended++;
@@ -138,7 +142,7 @@ export function sinkHandlers<Json>(
               inLine.run(record, () => write([record], options, call));
             const result = durably(work, options, call).then(
               ([result]) => result,
-              (error) => failed(record, error),
+              (error) => failed(record, error, describe),
             );
             return async () => ({ result: await result });
           }
@@ -208,6 +212,7 @@ async function writeEach(
   write: (record: Record) => unknown,
   records: readonly Record[],
   how: BatchWork,
+  describe: DescribeError,
 ): Promise<Outcome[]> {
   const outcomes = await workInOrder<Outcome>(
     records,
@@ -218,7 +223,7 @@ async function writeEach(
         () => written(record),
         (error) => {
           throwIfWaiting(error, how.acceptsNotTried);
-          return failed(record, error);
+          return failed(record, error, describe);
         },
       ),
     ({ success, retryable }) => !success && retryable === true,
@@ -230,6 +235,7 @@ async function writeTogether(
   writeBatch: BatchFunction<Context>,
   records: readonly FunctionRecord[],
   context: Context,
+  describe: DescribeError,
 ): Promise<Outcome[]> {
   const acceptsNotTried = context.options?.acceptsNotTried ?? false;
   try {
@@ -240,12 +246,14 @@ async function writeTogether(
     return records.map((record, i) => {
       const error = errors[i] ?? undefined;
       if (error === undefined) return written(record);
-      if (error !== notTried) return failed(record, error);
-      return acceptsNotTried ? leftOut(record) : failed(record, heldBack);
+      if (error !== notTried) return failed(record, error, describe);
+      return acceptsNotTried
+        ? leftOut(record)
+        : failed(record, heldBack, describe);
     });
   } catch (error) {
     throwIfOfCall(error, acceptsNotTried);
-    return records.map((record) => failed(record, error));
+    return records.map((record) => failed(record, error, describe));
   }
 }
 
@@ -255,8 +263,9 @@ function afterFailedFlush(
   cause: unknown,
   { acceptsNotTried }: WriteOptions,
   wasAlone: boolean,
+  describe: DescribeError,
 ): Outcome[] {
-  const error = `The flush of the sink failed: ${messageOf(cause)}`;
+  const error = `The flush of the sink failed: ${describe(cause)}`;
   if (acceptsNotTried) {
     if (wasAlone && blamesRecord(cause)) throwIfOfCall(cause, true);
     throw reasonToWait(cause) ??
@@ -278,11 +287,15 @@ function leftOut(record: Record): Outcome {
 }
 
 /** `error` may be any thrown value, even `undefined`. */
-function failed(record: Record, error: unknown): Outcome {
+function failed(
+  record: Record,
+  error: unknown,
+  describe: DescribeError,
+): Outcome {
   return {
     recordId: record.id,
     success: false,
-    error: messageOf(error),
+    error: describe(error),
     retryable: !blamesRecord(error),
   };
 }

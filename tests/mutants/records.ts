@@ -177,6 +177,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "answer",
   }],
 }, {
+  name: "a sink of the kit does not say where its code has thrown",
+  job: "lib/sdk/exceptions",
+  edits: [{
+    file: "lib/sdk/sink_service.ts",
+    from: "error: describe(error),",
+    to: "error: messageOf(error),",
+  }],
+}, {
   name: "a lookup service gets no key from the payload",
   job: "lib/core/flow/lookups",
   edits: [{
