@@ -185,6 +185,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "error: messageOf(error),",
   }],
 }, {
+  name: "a refusal names only the first missing grant",
+  job: "integration/hosting/hosting",
+  filter: "name all grants",
+  edits: [{
+    file: "lib/router/hosting/placement/grant_lack.ts",
+    from: "await wantedHere([plan], host)",
+    to: "await wantedHere([], host)",
+  }],
+}, {
   name: "a lookup service gets no key from the payload",
   job: "lib/core/flow/lookups",
   edits: [{

@@ -14,6 +14,8 @@ import { isNamedFor, placingOf } from "../../pipelines/plan/placement.ts";
 import type { Plan } from "../../pipelines/plan/plan.ts";
 import { hostedPlans, storedPlan } from "../../pipelines/plan/stored_plan.ts";
 import { requireGranted } from "../hosting/stages/default_grants.ts";
+import { flagsText } from "../hosting/stages/wanted_grants.ts";
+import { wantedHere } from "../hosting/placement/grant_lack.ts";
 import { lackOf } from "../hosting/placement/stage_needs.ts";
 import type { Readiness } from "../readiness.ts";
 import type { ResolvedRouterOptions } from "../router_options.ts";
@@ -85,6 +87,7 @@ export class StartChecks {
     }
     if (this.#portsUntilMs === undefined) {
       await this.#records.supervisor.caughtUp();
+      await this.#logMissingGrants();
       this.#portsUntilMs = systemClock.monotonicMs() + closedPortWaitMs;
     }
     if (requireStages) return await this.#lack() ?? this.#closedPort();
@@ -93,6 +96,20 @@ export class StartChecks {
     // The port may be closed on every router, and the other pipelines need their balancer.
     log.warn("Router is ready without a port", { reason: port.reason });
     return undefined;
+  }
+
+  /** Names the flags for all stored pipelines, because each stage reports only what its own pipeline lacks. */
+  async #logMissingGrants(): Promise<void> {
+    const { state, host } = this.#records;
+    if (host.grants.grantsAll) return;
+    const plans = state.pipelines.list().map(storedPlan)
+      .filter(({ config }) => config.enabled);
+    const flags = flagsText(host.grants, await wantedHere(plans, host));
+    if (flags === "") return;
+    log.warn(
+      "Stored pipelines lack grants: start the router with these flags",
+      { flags },
+    );
   }
 
   #closedPort(): Obstacle | undefined {

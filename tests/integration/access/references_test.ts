@@ -29,7 +29,7 @@ Deno.test("the router resolves the numbers of a connector, within its grants", a
     env: { JOB_COUNT: "2", JOB_RATE: "", JOB_KEY: "hunter2", OTHER: "1" },
   });
   const refusals = {
-    "${env:OTHER:-1}": "--connector-env=OTHER",
+    "${env:OTHER:-1}": "--connector-env=JOB_*,OTHER",
     "${env:JOB_NONE}": "the variable is not set",
     "${env:JOB_KEY}": "count must be an integer",
   };
@@ -87,7 +87,11 @@ Deno.test("a function gets its secrets within the grants, and they are in no log
   Deno.writeTextFileSync(`${folder}/keys/pem`, "hunter3\nhunter4\n");
   Deno.writeTextFileSync(`${folder}/lines`, "good\nbad\n");
   const { stderr } = await router.tryApply(signed("${env:OTHER}"));
-  assertEquals(stderr.match(/--connector-env=OTHER/g)?.length, 2, stderr);
+  assertEquals(
+    stderr.match(/--connector-env=JOB_\*,OTHER/g)?.length,
+    2,
+    stderr,
+  );
   await router.apply(signed("${env:JOB_KEY}"));
 
   await router.ctl("push", "in", "-f", "lines");
@@ -138,7 +142,7 @@ stages:
 edges: [in -> sign -> out]
 `;
     const { stderr } = await router.tryApply(file("OTHER"));
-    assertStringIncludes(stderr, "--connector-env=OTHER");
+    assertStringIncludes(stderr, "--connector-env=JOB_*,OTHER");
     await router.apply(file("JOB_KEY"));
     const again = await router.tryApply(file("JOB_KEY"));
     assertStringIncludes(again.stdout, "unchanged");

@@ -263,7 +263,7 @@ stages:
 edges: [in -> ask -> out]`;
   assertStringIncludes(
     (await router.tryApply(pipeline(other.host))).stderr,
-    `start the router with --connector-hosts=${other.host}`,
+    `start the router with '--connector-hosts=${host},${other.host}'`,
   );
   await router.apply(pipeline(host));
   await using source = await SourceClient.connect(router.url, "in");

@@ -8,6 +8,7 @@ import {
 import { pause } from "../../../lib/base/pause.ts";
 import { serveSink } from "../../../lib/sdk/serve_sink.ts";
 import { serveSource } from "../../../lib/sdk/serve_source.ts";
+import { ctl } from "../../fixtures/process/ctl.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { pageExample } from "../recipes/page_example.ts";
@@ -66,7 +67,7 @@ Deno.test("a connector gets only the secrets that the operator has granted, and 
     (await router.tryApply(ticks(`template: "${template}"`))).stderr;
   assertStringIncludes(
     await refusal("${env:OTHER}"),
-    'pipeline.yaml:4: stages[0].connector cannot work: Connectors may not use "OTHER": start the router with --connector-env=OTHER',
+    `pipeline.yaml:4: stages[0].connector cannot work: Connectors may not use "OTHER": start the router with '--connector-env=SHOP_*,OTHER'`,
   );
   assertStringIncludes(
     await refusal("${file:secrets/../pipeline.yaml}"),
@@ -201,4 +202,46 @@ Deno.test("a reset is refused for a source that cannot go back", async () => {
   );
   assertEquals(code === 0, false);
   assertStringIncludes(stderr, "a port keeps no records");
+});
+
+Deno.test("a refusal, a dry run and a start name all grants, and one restart with them is enough", async () => {
+  const granting = (env: string, hosts: string) => [
+    `--connector-env=${env}`,
+    `--connector-hosts=${hosts}`,
+  ];
+  const args = granting("OTHER", "localhost:1");
+  await using router = await HostedRouter.start({
+    args,
+    env: { API_TOKEN: "Bearer 0123456789" },
+  });
+  const restartWith = (flags: string[]) =>
+    router.restart("SIGTERM", () => args.splice(0, Infinity, ...flags));
+  const file = `id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: a
+    connector: { http: { url: "http://127.0.0.1:2", headers: { Authorization: "\${env:API_TOKEN}" } } }
+  - { id: b, connector: { http: { url: "http://127.0.0.1:3" } } }
+edges: [in -> a, in -> b]`;
+  const whole = granting(
+    "OTHER,API_TOKEN",
+    "localhost:1,127.0.0.1:2,127.0.0.1:3",
+  );
+  const wholeText = `'${whole.join("' '")}'`;
+  assertStringIncludes(
+    (await router.tryApply(file)).stderr,
+    `start the router with ${wholeText}`,
+  );
+  const path = `${router.folder}/pipeline.yaml`;
+  assertStringIncludes(
+    (await ctl(["apply", "--dry-run", "-f", path], {})).stderr,
+    "--connector-env=API_TOKEN '--connector-hosts=127.0.0.1:2,127.0.0.1:3'",
+  );
+  await restartWith(whole);
+  await router.apply(file);
+  await restartWith(granting("OTHER", "localhost:1"));
+  await until(() =>
+    router.process.lines.some((line) => line.includes(wholeText))
+  );
 });

@@ -92,5 +92,8 @@ Deno.test("paths with a space, an accent, # and % work, and advice quotes them",
   const { stderr } = await folder.run(
     "serve p.yaml --listen-addr 127.0.0.1:0 --http-addr off --connector-dirs other",
   );
-  assertMatch(stderr, new RegExp(`router with --connector-dirs='${odd}'`));
+  assertMatch(
+    stderr,
+    new RegExp(`router with '--connector-dirs=other,${odd},`),
+  );
 });

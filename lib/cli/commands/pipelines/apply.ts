@@ -2,7 +2,7 @@
 import process from "node:process";
 import { stringify } from "yaml";
 import { shortPipeline } from "../../../../clients/forms/short_pipeline.ts";
-import { notAccepted } from "../../../base/errors.ts";
+import { messageOf, notAccepted } from "../../../base/errors.ts";
 import { denoVersion } from "../../../base/platform.ts";
 import { hasDeno, runInDeno } from "../../process/deno_launcher.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
@@ -14,6 +14,7 @@ import { textOf } from "../../../pipelines/apply/unchanged.ts";
 import { withKeysOf } from "../../../pipelines/plan/key_collisions.ts";
 import { escaped } from "../../output.ts";
 import { dryRun } from "./dry_run.ts";
+import { noteGrants, noteHostsInVariables } from "./grant_note.ts";
 import { noteMissingServices } from "./missing_services.ts";
 import { lineDiff } from "./line_diff.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
@@ -38,7 +39,10 @@ export async function apply(call: Call): Promise<void> {
   }
   const paths = [...flags.texts("file"), ...words as readonly string[]];
   const pipelines = await pipelinesIn(paths, call.read);
-  if (isDry) await dryRun(call, pipelines);
+  if (isDry) {
+    await dryRun(call, pipelines);
+    await noteGrants(call, pipelines);
+  }
   const configs = pipelines.map(({ config }) => config);
   if (isDry && !isDiff) {
     const hasRouter = (isPrune || call.session.namesRouter) &&
@@ -59,7 +63,13 @@ export async function apply(call: Call): Promise<void> {
     await noteEffects(call, configs.map((config) => ({ config })));
   }
   if (pruned.length > 0) await confirmPrune(call);
-  const accepted = await applyAll(call, admin, pipelines, pruned);
+  let lacksVariable = false;
+  const fail: Call["fail"] = (error) => {
+    lacksVariable ||= messageOf(error).includes("--connector-env=");
+    call.fail(error);
+  };
+  const accepted = await applyAll({ ...call, fail }, admin, pipelines, pruned);
+  if (lacksVariable) await noteHostsInVariables(call, pipelines);
   if (accepted.length === pipelines.length) await prune(call, admin, pruned);
   else if (pruned.length > 0) {
     call.note("Nothing was removed, because a pipeline was refused");

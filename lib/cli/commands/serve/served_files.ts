@@ -190,7 +190,7 @@ export class ServedFiles implements FilesState {
       [this.#applied, this.refused] = [applied, refused];
       this.#ids?.add(applied.keys());
       const advice = errors.length > 0 &&
-        grantAdvice(pipelines.map(({ plan }) => plan), parts.grants);
+        await grantAdvice(pipelines.map(({ plan }) => plan), parts.grants);
       if (advice) errors.push(new ConveyorError(Code.PermissionDenied, advice));
       const ids = new Set(pipelines.map(({ config }) => config.id));
       const others = parts.replicated.state.pipelines.list()

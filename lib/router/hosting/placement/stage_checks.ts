@@ -36,9 +36,12 @@ import {
 import type { Plan } from "../../../pipelines/plan/plan.ts";
 import type { FunctionSettings } from "../../../core/topology/types.ts";
 import { AddressedService } from "../addresses/addressed_service.ts";
+import { requireGranted } from "../stages/default_grants.ts";
+import { MissingGrant } from "../stages/grants.ts";
 import { runStep } from "../stages/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
 import { withRelated } from "../../../base/related.ts";
+import { wholeFlags } from "./grant_lack.ts";
 import { lackOf, presenceOf } from "./stage_needs.ts";
 import { configValues } from "../stages/secrets.ts";
 
@@ -92,7 +95,9 @@ async function checkStage(
   const inCluster = (host.peers?.members.length ?? 0) > 1;
   // No router can pass the calls to a service on to another one.
   const isService = stage.kind === "address" || stage.kind === "config";
-  const lack = inCluster && !isService && await lackOf(stage, host) || "";
+  const advise = wholeFlags(plan, host);
+  const lack = inCluster && !isService && await lackOf(stage, host, advise) ||
+    "";
   const check = { stageId, lack, fault: "", warnings: [], presence: 0 };
   if (lack) return check;
   try {
@@ -142,7 +147,12 @@ async function checkStage(
         },
       });
     }
-    return { ...check, fault: message };
+    const missing = code === Code.PermissionDenied &&
+      await requireGranted(stage, host).catch((error) => error);
+    const fault = missing instanceof MissingGrant
+      ? await advise(missing)
+      : message;
+    return { ...check, fault };
   }
 }
 

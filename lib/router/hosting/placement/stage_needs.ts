@@ -6,10 +6,12 @@ import type { LocalFiles } from "../../../connectors/shared/contract/facts.ts";
 import type { HostedStage } from "../../../pipelines/plan/hosted_stages.ts";
 import { type Placing, Presence } from "../../../pipelines/plan/placement.ts";
 import { requireGranted } from "../stages/default_grants.ts";
+import { MissingGrant } from "../stages/grants.ts";
 import { runStep } from "../stages/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
 import { requireAllowed } from "../stages/require_allowed.ts";
 import { resolveConnector } from "../stages/secrets.ts";
+import type { GrantAdvice } from "./grant_lack.ts";
 
 /** By connector and role. A library that has loaded once is not tried again. */
 const loads = new Map<string, Promise<unknown>>();
@@ -18,13 +20,16 @@ const loads = new Map<string, Promise<unknown>>();
 export async function lackOf(
   stage: HostedStage,
   host: ConnectorHost,
+  advise?: GrantAdvice,
 ): Promise<string | undefined> {
   try {
     await requireGranted(stage, host);
     if (stage.kind === "connector") await requireLibraries(stage, host);
     return undefined;
   } catch (error) {
-    return messageOf(error);
+    return advise && error instanceof MissingGrant
+      ? await advise(error)
+      : messageOf(error);
   }
 }
 

@@ -27,6 +27,7 @@ import {
   removedHome,
   successorOf,
 } from "../../../pipelines/plan/placement.ts";
+import { missingEntries } from "./grant_lack.ts";
 import type { Plan } from "../../../pipelines/plan/plan.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type {
@@ -277,8 +278,9 @@ export class StagePlaces {
       own.isElsewhere = elsewhere !== undefined;
       return elsewhere;
     }
+    const advise = missingEntries(storedPlan(stored), host);
     // A router that lacks the grant for a folder cannot even find out whether it shares that folder.
-    const lack = await lackOf(stage, host) ??
+    const lack = await lackOf(stage, host, advise) ??
       (elsewhere ? undefined : await this.#missingFiles(stored, own));
     own.isElsewhere = elsewhere !== undefined;
     own.hasAll = !lack && !placing.folder &&

@@ -72,6 +72,18 @@ export const grantForms: Readonly<Record<Kind, TextForm>> = {
   },
 };
 
+/** A flag of the router lacks an entry. */
+export class MissingGrant extends ConveyorError {
+  readonly kind: Kind;
+  readonly wanted: string;
+
+  constructor(kind: Kind, wanted: string) {
+    super(Code.PermissionDenied, refusalText(wanted, `connector-${kind}`));
+    this.kind = kind;
+    this.wanted = wanted;
+  }
+}
+
 /** Each `require` method throws PermissionDenied with the flag to add. */
 export class Grants {
   readonly #granted: Required<ConnectorGrants>;
@@ -146,6 +158,19 @@ export class Grants {
     });
   }
 
+  /** The entries of `wanted` that are not granted. */
+  lacking(wanted: Required<ConnectorGrants>): Required<ConnectorGrants> {
+    const of = (kind: Kind) =>
+      wanted[kind].filter((each) =>
+        !isGranted(kind, this.#granted[kind], each)
+      );
+    return { env: of("env"), dirs: of("dirs"), hosts: of("hosts") };
+  }
+
+  get grantsAll(): boolean {
+    return Object.values(this.#granted).every((list) => list.includes("*"));
+  }
+
   get isEmpty(): boolean {
     return Object.values(this.#granted).flat().length === 0;
   }
@@ -181,7 +206,7 @@ export class Grants {
 
   #require(kind: Kind, wanted: string): void {
     if (isGranted(kind, this.#granted[kind], wanted)) return;
-    throw refusal(wanted, `connector-${kind}`);
+    throw new MissingGrant(kind, wanted);
   }
 }
 
@@ -206,10 +231,11 @@ function isGranted(
 }
 
 function refusal(wanted: string, flag: string): ConveyorError {
-  return new ConveyorError(
-    Code.PermissionDenied,
-    `Connectors may not use ${quote(wanted)}: start the router with --${flag}=${
-      shellWord(wanted)
-    }`,
-  );
+  return new ConveyorError(Code.PermissionDenied, refusalText(wanted, flag));
+}
+
+function refusalText(wanted: string, flag: string): string {
+  return `Connectors may not use ${
+    quote(wanted)
+  }: start the router with --${flag}=${shellWord(wanted)}`;
 }

@@ -25,6 +25,14 @@ export async function resolveConnector<Connector extends NamedConnector>(
   grants: Grants,
 ): Promise<{ readonly stage: Connector; readonly secrets: Secrets }> {
   if (Deno.build.standalone) await requireDrivers();
+  return await withReferences(connector, grants);
+}
+
+/** As `resolveConnector`, for a caller that starts no driver. */
+export async function withReferences<Connector extends NamedConnector>(
+  connector: Connector,
+  grants: Grants,
+): Promise<{ readonly stage: Connector; readonly secrets: Secrets }> {
   const values = await readSecrets(connector.options, grants);
   if (values.size === 0) return { stage: connector, secrets: values };
   const { type } = specOf(connector)!.options;

@@ -19,11 +19,11 @@ Deno.test("grantAdvice() names all that a router on a network lacks, and nothing
     edges: ["in -> ask -> out"],
   });
   assertEquals(
-    grantAdvice([plan], new Grants(false))!.split("\n").slice(1, 3),
+    (await grantAdvice([plan], new Grants(false)))!.split("\n").slice(1, 3),
     [
       "To serve only this machine, set: --listen-addr=127.0.0.1:50051",
       "To grant what the pipelines use, set: --connector-env=PG_URL '--connector-dirs=inbox,/run/key' --connector-hosts=api.example.com:443",
     ],
   );
-  assertEquals(grantAdvice([plan], new Grants(true)), undefined);
+  assertEquals(await grantAdvice([plan], new Grants(true)), undefined);
 });
