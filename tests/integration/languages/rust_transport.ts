@@ -40,6 +40,7 @@ async function rebuild(project: LanguageProject): Promise<void> {
   for (const file of [...programs, "src/registration.rs"]) {
     const changed = project.read(file)
       .replace("Server::builder()", server!)
+      .replace(".http2_keep_alive_interval(Duration::from_secs(10))", "")
       .replace('Endpoint::from_shared(format!("http://{router}"))?', endpoint!)
       .replace("use_tls: needs_tls(address)", "use_tls: true")
       .replace(

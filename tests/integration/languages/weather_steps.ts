@@ -19,6 +19,7 @@ import type {
 } from "../../fixtures/services/language_project.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { accessFolderStep } from "./access_folder.ts";
+import { leavesDeadRouter } from "./dead_router.ts";
 
 /** In the order of their ports in the pipeline. */
 export const roles: readonly Role[] = ["source", "transform", "lookup", "sink"];
@@ -173,6 +174,14 @@ export async function weatherSteps(
     );
     assertEquals(stored.toSorted((a, b) => a - b), [...Array(40).keys()]);
   });
+
+  // Python's steps are in the gate, so its wait for the pings is in python_failures_test.ts.
+  if (project.language.name !== "Python") {
+    await t.step(
+      "the producer leaves a dead router",
+      () => leavesDeadRouter(project),
+    );
+  }
 
   await t.step({
     name:

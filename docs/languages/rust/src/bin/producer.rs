@@ -1,6 +1,6 @@
 //! Pushes each line of its input as a fresh event. Several copies can run at once.
 //!
-//!     echo hello | cargo run --bin producer 127.0.0.1:50051 people
+//!     echo hello | cargo run --bin producer 10.0.0.1:50051,10.0.0.2:50051 people
 
 use std::{error::Error, io, time::Duration};
 
@@ -23,7 +23,7 @@ fn is_temporary(status: &Status) -> bool {
 
 /// Returns when the event is settled. Each attempt has the same key.
 async fn push(
-    client: &mut SourceRouterClient<Channel>,
+    routers: &mut [SourceRouterClient<Channel>],
     source_id: &str,
     text: String,
 ) -> Result<(), Status> {
@@ -37,24 +37,38 @@ async fn push(
         events: vec![event],
     };
     loop {
-        match client.push(request.clone()).await {
+        let status = match routers[0].push(request.clone()).await {
             Ok(_) => return Ok(()),
-            Err(status) if is_temporary(&status) => eprintln!("pushing again: {status}"),
+            Err(status) if is_temporary(&status) => status,
             Err(status) => return Err(status),
+        };
+        // After a timeout, the router still has the event, and joins the next attempt to it.
+        if status.code() == Code::Unavailable {
+            routers.rotate_left(1);
         }
+        eprintln!("pushing again: {status}");
         sleep(Duration::from_secs(1)).await;
     }
 }
 
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
-    let router = argument(1, "the address of a router")?;
+    let addresses = argument(1, "the addresses of routers")?;
     let source_id = argument(2, "the name of a source")?;
-    let router = Endpoint::from_shared(format!("http://{router}"))?;
-    let channel = router.timeout(Duration::from_secs(30)).connect_lazy();
-    let mut client = SourceRouterClient::new(channel);
+    let mut routers = Vec::new();
+    for router in addresses.split(',') {
+        // A dead machine closes no connection. Only a ping without an answer shows that it is gone.
+        let channel = Endpoint::from_shared(format!("http://{router}"))?
+            .http2_keep_alive_interval(Duration::from_secs(10))
+            .keep_alive_timeout(Duration::from_secs(10))
+            .connect_timeout(Duration::from_secs(10))
+            .timeout(Duration::from_secs(30))
+            .connect_lazy();
+        let client = SourceRouterClient::new(channel);
+        routers.push(client);
+    }
     for line in io::stdin().lines() {
-        push(&mut client, &source_id, line?).await?;
+        push(&mut routers, &source_id, line?).await?;
     }
     Ok(())
 }
