@@ -49,6 +49,15 @@ export const rewindMutants: readonly Mutant[] = [{
     to: "if (this.#lastingOf) return;",
   }],
 }, {
+  name: "rewind's dedupe stage drops what had passed a blocked record",
+  job: "integration/dedupe/dedupe",
+  filter: "has passed a blocked record",
+  edits: [{
+    file: "lib/router/handlers/checkpoint/source_rewinds.ts",
+    from: "ends?.cursors.get(each)",
+    to: "undefined",
+  }],
+}, {
   name: "rewind loses its rest to a new buffer",
   job: "integration/sources/reset_only",
   edits: [{

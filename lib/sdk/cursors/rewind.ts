@@ -39,6 +39,8 @@ export interface Rewind {
   /** The furthest cursor that the partition has had. */
   readonly until: string;
   readonly legs: readonly Leg[];
+  /** The end of a buffer at the request. Behind a blocked record, records between `until` and this can have arrived. */
+  readonly end?: string | undefined;
 }
 
 export interface Progress {
@@ -55,7 +57,7 @@ export interface Stretch {
 /** Carries out a request. It never skips an unread record. A request for all sinks replaces the earlier ones. */
 export function rewound(
   { cursor, rewind }: Progress,
-  { id, ...leg }: Leg & { readonly id: number },
+  { id, end = rewind?.end, ...leg }: Leg & Pick<Rewind, "id" | "end">,
   placesOf: PlacesOf,
 ): Required<Progress> {
   const choose =
@@ -75,7 +77,7 @@ export function rewound(
   }));
   return {
     cursor: earlier(leg.sinks ? cursor : until, leg.from),
-    rewind: { id, until, legs: [...legs, leg] },
+    rewind: { id, until, legs: [...legs, leg], ...end && { end } },
   };
 }
 
@@ -84,20 +86,22 @@ export function openLegs(
   { cursor, rewind }: Progress,
   placesOf: PlacesOf,
 ): readonly Leg[] {
-  if (!rewind) return [];
-  const ends = placesOf(rewind.until);
-  const isOpen = placesOf(cursor).some((place) => {
+  return rewind && isBefore(cursor, rewind.until, placesOf) ? rewind.legs : [];
+}
+
+function isBefore(cursor: string, border: string, placesOf: PlacesOf): boolean {
+  const ends = placesOf(border);
+  return placesOf(cursor).some((place) => {
     const end = placeIn(ends, place);
     return end && end.number > place.number && covers(end, place);
   });
-  return isOpen ? rewind.legs : [];
 }
 
 /** Follows the cursors of one read, and finds its settled records. */
 export class RewindRead {
   readonly #rewind: Rewind;
   readonly #placesOf: PlacesOf;
-  /** Undefined once the read has passed all settled records. */
+  /** Undefined once the read has passed all records that can have arrived. */
   #cursor: string | undefined;
 
   constructor(cursor: string, rewind: Rewind, placesOf: PlacesOf) {
@@ -117,7 +121,8 @@ export class RewindRead {
     cursorAfter: (i: number) => string,
   ): Stretch[] | undefined {
     if (this.#cursor === undefined) return undefined;
-    const placesOf = this.#placesOf, { id, until, legs } = this.#rewind;
+    const placesOf = this.#placesOf;
+    const { id, until, legs, end = until } = this.#rewind;
     const before = placesOf(this.#cursor);
     const after = cursorAfter(count - 1);
     this.#moveTo(after);
@@ -135,18 +140,25 @@ export class RewindRead {
     };
     const settled = countUpTo(until, covers);
     const starts = legs.map(({ from }) => countUpTo(from, reaches));
-    const ends = [...new Set([...starts, settled, count])]
-      .filter((to) => to > 0 && (to <= settled || to === count));
+    const older = Math.max(settled, countUpTo(end, covers));
+    const borders = starts.filter((to) => to < settled);
+    const ends = [...new Set([...borders, settled, older, count])]
+      .filter((to) => to > 0);
     return ends.sort((a, b) => a - b).map((to) => {
-      if (to > settled) return { to };
+      if (to > older) return { to };
+      if (to > settled) {
+        return { to, rewound: { id, sinks: undefined, isUnsettled: true } };
+      }
       const sinks = sinksOf(legs.filter((_, at) => starts[at]! < to));
       return { to, rewound: { id, sinks } };
     });
   }
 
   #moveTo(cursor: string): void {
-    const legs = openLegs({ cursor, rewind: this.#rewind }, this.#placesOf);
-    this.#cursor = legs.length > 0 ? cursor : undefined;
+    const { until, end = until } = this.#rewind;
+    const isOpen = [until, end]
+      .some((border) => isBefore(cursor, border, this.#placesOf));
+    this.#cursor = isOpen ? cursor : undefined;
   }
 }
 

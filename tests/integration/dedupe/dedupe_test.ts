@@ -113,6 +113,40 @@ Deno.test("a dedupe stage behind a buffer drops the duplicates of a producer wit
   assertEquals(await send(1, 4), "0 2 5 0 2 5 7");
 });
 
+Deno.test("a reset of a buffer sends again what has passed a blocked record", async () => {
+  await using router = await HostedRouter.start();
+  const files = new Files(router);
+  const pipeline = (badId: number) =>
+    `{ id: p, enabled: true, buffer: { disk: { keep: 1h, partitions: 1 } },
+      edges: [in -> new -> write, in -> check -> other], stages: [
+      { id: in, source: shop },
+      { id: new, dedupe: { key: json.id, within: 1h } },
+      { id: write, connector: { file: { path: out.jsonl } } },
+      { id: check, function: "export default ({ json }) => { if (json.id === ${badId}) throw new Error('bad'); return { json }; }" },
+      { id: other, connector: { file: { path: other.jsonl } } }] }`;
+  await router.apply(pipeline(2));
+  let n = 0;
+  const send = async (...ids: number[]) => {
+    await using shop = await SourceClient.connect(router.url, "shop");
+    await shop.push(ids.map((id) => ({
+      id: { idempotencyKey: `order-${id}` },
+      json: { id, n: n++ },
+    })));
+    await files.arrived(ids.at(-1)!);
+    return files.written.map((row) => row.n).join(" ");
+  };
+  assertEquals(await send(1, 2, 3, 3, 4), "0 1 2 4");
+  await router.ctl("disable", "p");
+  await router.restart("SIGTERM");
+
+  Deno.writeTextFileSync(`${router.folder}/out.jsonl`, "");
+  const reset = "offsets reset p/in --to earliest --yes".split(" ");
+  assertEquals((await router.ctl(...reset)).code, 0);
+  await router.apply(pipeline(0));
+  await router.ctl("enable", "p");
+  assertEquals(await send(4, 5), "0 1 2 4 6");
+});
+
 Deno.test("a dedupe stage loses no key when its router is killed at random points", async () => {
   const random = seededRandom(1);
   await using router = await HostedRouter.start();

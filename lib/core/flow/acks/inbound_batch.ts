@@ -37,6 +37,8 @@ export interface Rewound {
   readonly id: number;
   /** The ids of the only sinks that get the records. Undefined for all sinks. */
   readonly sinks: readonly string[] | undefined;
+  /** True for records that the stored cursor had not passed at the reset. Some of them can be new. */
+  readonly isUnsettled?: boolean;
 }
 
 export interface BatchSender {

@@ -327,13 +327,14 @@ export class DedupeRun {
     this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
   }
 
-  /** A rewind adds no key. It passes hours in seconds, and new records for the other sinks would count as duplicates. */
+  /** A settled record adds no key. A rewind passes hours in seconds, and new records for the other sinks would count as duplicates. */
   #arrived({ digest, identity, lasting = identity, rewound }: First): void {
     const nowMs = this.#clock.nowMs();
-    if (!rewound) {
+    if (!rewound || rewound.isUnsettled) {
       this.#owners.noteArrived(digest, nowMs);
-      return this.#remember(digest, lasting, 0);
+      this.#remember(digest, lasting, 0);
     }
+    if (!rewound) return;
     if (this.#keys.table.ownerOf(digest, nowMs) === undefined) return;
     this.#owners.notePassed(digest, rewound, nowMs);
   }

@@ -61,6 +61,7 @@ export interface WantedRewind {
 }
 
 const beginning = "1970-01-01T00:00:00Z";
+const farFuture = "2200-01-01T00:00:00Z";
 
 /** Needs a state that is up to date. */
 export async function rewind(
@@ -77,9 +78,13 @@ export async function rewind(
     partition,
     time: time ?? sinceOf(state, sourceId) ?? beginning,
   });
+  const ends = dedupesBehindBuffer(plan)
+    ? await findTime(host, state, { sourceId, partition, time: farFuture })
+    : undefined;
   const starts = [...cursors].flatMap(([each, from]) => {
     const saved = presentCursor(state, sourceId, each);
-    return saved ? [[each, { epoch: saved.epoch, from }] as const] : [];
+    const end = ends?.cursors.get(each);
+    return saved ? [[each, { epoch: saved.epoch, from, end }] as const] : [];
   });
   const request = {
     call: nameFrom(requestIdOf(context)),
@@ -129,6 +134,12 @@ function rewindable(
       'Give the pipeline such a buffer, and name it as "PIPELINE/STAGE", with the id of its source stage',
     isKnown ? Code.FailedPrecondition : Code.NotFound,
   );
+}
+
+/** Such a stage must know which records can have passed it before, or it takes them for duplicates. */
+function dedupesBehindBuffer({ config, pipeline }: Plan): boolean {
+  return !!config.buffer &&
+    pipeline!.stages.some(({ selector }) => selector.hosted?.kind === "dedupe");
 }
 
 function chosenSinks(

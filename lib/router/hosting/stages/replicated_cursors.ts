@@ -42,7 +42,7 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
       storedCursor(await current(), sourceId, partition),
     rewound: (sourceId, partition, saved) => {
       const requests = rewindRequests(replicated.state, sourceId);
-      return Promise.resolve(withRewinds(saved, requests, partition));
+      return Promise.resolve(withRewinds(saved, requests, partition, true));
     },
     epoch: async (sourceId, partition) =>
       (await current()).position(sourceId, partition)?.epoch ?? 0,

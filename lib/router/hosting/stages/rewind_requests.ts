@@ -1,7 +1,8 @@
 /**
  * The stored requests to rewind a source. One checkpoint has them for all partitions, so a crash leaves all or none.
- * A request names no end. Each load of a cursor carries out the requests that the cursor lacks, until a read saves
- * the result. So the rewind ends exactly where the last read before it has ended, however late that read saves.
+ * A request does not say which records are settled. Each load of a cursor carries out the requests that the cursor
+ * lacks, until a read saves the result. So the rewind ends exactly where the last read before it has ended, however
+ * late that read saves.
  */
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type {
@@ -31,6 +32,8 @@ export interface RewindRequest {
 interface RewindStart {
   readonly epoch: number;
   readonly from: string;
+  /** As in `Rewind`. Only a buffer before a dedupe stage has it. */
+  readonly end?: string | undefined;
 }
 
 const keyEnding = "/rewind/";
@@ -58,17 +61,21 @@ export function rewoundSource(serviceId: string): string | undefined {
     : undefined;
 }
 
-/** The cursor after the requests that it lacks. */
+/** The cursor after the requests that it lacks. `isReading` says that it is the cursor of a running read's last record. */
 export function withRewinds(
   saved: SavedCursor,
   requests: readonly RewindRequest[],
   partition: number,
+  isReading = false,
 ): SavedCursor {
   return requests.reduce((before, request) => {
     if (!lacks(before, request, partition)) return before;
     const { id, sinks, starts } = request, { from } = starts[partition]!;
     const progress = { ...before, cursor: before.cursor! };
-    return { ...before, ...rewound(progress, { id, from, sinks }, placesOf) };
+    // The backlog behind a running read is new, and the other sinks must get none of its duplicates.
+    const end = isReading && sinks ? undefined : starts[partition]!.end;
+    const wanted = { id, from, sinks, end };
+    return { ...before, ...rewound(progress, wanted, placesOf) };
   }, saved);
 }
 

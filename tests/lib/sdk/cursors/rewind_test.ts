@@ -31,6 +31,19 @@ Deno.test("a batch is divided at the last settled record", () => {
   assertEquals(read(progress, 2, (i) => at(6 + i)), ["2 store"]);
 });
 
+Deno.test("the records up to the end of a buffer are marked, and go to all sinks", () => {
+  const wanted = { id: 1, from: at(3), sinks: ["store"], end: at(7) };
+  const progress = rewound({ cursor: at(5) }, wanted, placesOf);
+  assertEquals(read(progress, 6, (i) => at(4 + i)), [
+    "2 store",
+    "4 all",
+    "6 new",
+  ]);
+  const after = (offset) => ({ ...progress, cursor: at(offset) });
+  assertEquals(read(after(6), 2, (i) => at(7 + i)), ["1 all", "2 new"]);
+  assertEquals(read(after(7), 2, (i) => at(8 + i)), undefined);
+});
+
 Deno.test("a time after the cursor skips nothing", () => {
   for (const sinks of [["store"], []]) {
     const progress = ask({ cursor: at(5) }, at(9), ...sinks);

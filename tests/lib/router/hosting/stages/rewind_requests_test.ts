@@ -12,16 +12,29 @@ const stored = {
     "conveyor/rewind/2",
     '[{"id":2,"call":"8f","sinks":["copy"],"starts":{"0":{"epoch":0,"from":"disk a 0 0"}}}]',
   ],
+  "mail/in.from-buffer": [
+    "conveyor/cursor",
+    '{"cursor":"disk a 20 5","reserved":"1000000001","epoch":0,"rewind":{"id":1,"until":"disk a 30 7","legs":[{"from":"disk a 0 0"}],"end":"disk a 40 0"}}',
+  ],
+  "mail/in.from-buffer/rewind/": [
+    "conveyor/rewind/2",
+    '[{"id":2,"call":"8f","starts":{"0":{"epoch":0,"from":"disk a 0 0","end":"disk a 50 0"}}}]',
+  ],
 };
+const get = (key) =>
+  stored[key] &&
+  {
+    checkpointId: stored[key][0],
+    data: new TextEncoder().encode(stored[key][1]),
+  };
+const state = { checkpoints: { get }, position: () => undefined };
+
+Deno.test("a stored request brings the end of its buffer", () => {
+  const { rewind } = storedCursor(state, "mail/in.from-buffer", 0);
+  assertEquals([rewind.until, rewind.end], ["disk a 30 7", "disk a 50 0"]);
+});
 
 Deno.test("a cursor in a rewind takes a stored request", () => {
-  const get = (key) =>
-    stored[key] &&
-    {
-      checkpointId: stored[key][0],
-      data: new TextEncoder().encode(stored[key][1]),
-    };
-  const state = { checkpoints: { get }, position: () => undefined };
   const { cursor, rewind } = storedCursor(state, "shop/in.from-buffer", 0);
   assertEquals([cursor, rewind], ["disk a 0 0", {
     id: 2,
