@@ -401,6 +401,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "retries: otlp without split delivers each attempt",
+  job: "integration/otlp/otlp",
+  filter: "without split",
+  edits: [{
+    file: "lib/connectors/otlp/source.ts",
+    from: "...openKeys.take(digest([signal, payload])),",
+    to: "key: crypto.randomUUID(),",
+  }],
+}, {
   name: "producers: client closes before its offset is stored",
   job: "integration/producers/producer_kills",
   edits: [{

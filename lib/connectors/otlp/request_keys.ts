@@ -1,5 +1,5 @@
 /**
- * Names the requests of a source that splits. A request of OTLP has no id, and an equal request can be
+ * Names the requests of a source. A request of OTLP has no id, and an equal request can be
  * a retry or can have new events. Two successful requests share a key only if their content shows a retry.
  */
 

@@ -107,8 +107,8 @@ function acceptor(
     const itemsEach = split ? 1 : countItems(signal, payload);
     const { records, key, release } = split
       ? keyedItems(signal, payload, openKeys)
-      : { records: [requestRecord(signal, payload, itemsEach)] };
-    const request = key === undefined ? undefined : { identity: key, onLeft };
+      : wholeRequest(signal, payload, itemsEach, openKeys);
+    const request = { identity: key, onLeft };
     return { itemsEach, release, settled: deliver(records, request) };
   };
   return async (signal, payload, onLeft) => {
@@ -131,25 +131,33 @@ function acceptor(
   };
 }
 
-function requestRecord(
+interface Taken {
+  readonly records: MessageInit<Record>[];
+  /** A retry gets the same key. */
+  readonly key: string;
+  /** Keeps the key for a retry. It is absent if the content gives the key. */
+  readonly release?: (() => void) | undefined;
+}
+
+/** The times of its items are not read, so only a failure makes an equal request a retry. */
+function wholeRequest(
   signal: Signal,
   payload: Uint8Array,
   items: number,
-): MessageInit<Record> {
+  openKeys: OpenKeys,
+): Taken {
   const metadata = { items: `${items}` };
-  return { recordType: recordTypeOf(signal), payload, metadata };
+  return {
+    records: [{ recordType: recordTypeOf(signal), payload, metadata }],
+    ...openKeys.take(digest([signal, payload])),
+  };
 }
 
-/** `release` keeps the keys for a retry. It is absent if the content gives the keys. */
 function keyedItems(
   signal: Signal,
   request: Uint8Array,
   openKeys: OpenKeys,
-): {
-  records: MessageInit<Record>[];
-  key?: string;
-  release?: (() => void) | undefined;
-} {
+): Taken {
   const { records, isUnique } = itemRecords(signal, request);
   const content = digest([signal, request]);
   const taken = isUnique ? undefined : openKeys.take(content);

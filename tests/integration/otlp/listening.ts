@@ -19,7 +19,7 @@ export async function listening(given: object, deliver: Deliver) {
   const source = await driver.open(options, stage) as Listener;
   // The source frees the bytes after the call, and tests keep their records.
   await source.listen(
-    (given) => deliver(structuredClone(given)),
+    (given, request) => deliver(structuredClone(given), request),
     new Backlog(),
   );
   return {

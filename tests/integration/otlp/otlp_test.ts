@@ -55,6 +55,31 @@ Deno.test("otlp source needs its token, and answers with a partial success or a 
   await rejection(sink.write([twoLogs]), Code.Unavailable);
 });
 
+Deno.test("otlp source without split takes an equal request for a retry only after a failure", async () => {
+  const delivered: string[] = [];
+  let isDown = true;
+  await using source = await listening({}, (_records, request) => {
+    delivered.push(request!.identity);
+    return isDown
+      ? Promise.reject(new ConveyorError(Code.ResourceExhausted, "full"))
+      : Promise.resolve([]);
+  });
+  const options = optionsOf(otlpSink, { url: source.url, signal: "logs" });
+  await using sink = await openSink(sinkDriver, options);
+  const twoLogs = { payload: Uint8Array.fromHex("0a06120412001200") };
+  await rejection(sink.write([twoLogs]), Code.Unavailable);
+  await rejection(sink.write([twoLogs]), Code.Unavailable);
+  isDown = false;
+  for (let n = 0; n < 3; n++) assertEquals(await sink.write([twoLogs]), ["ok"]);
+  assertEquals(delivered.map((each) => delivered.indexOf(each)), [
+    0,
+    0,
+    0,
+    3,
+    4,
+  ]);
+});
+
 Deno.test("otlp sink suspects a record after RESOURCE_EXHAUSTED only if the server names no delay", async () => {
   let details = {};
   await using server = new RpcServer({}, () => {});
