@@ -90,6 +90,26 @@ export const bufferMutants: readonly Mutant[] = [
     filter: "a kill during a deletion",
   },
   {
+    name: "slot outlives its pipeline after a cancelled deletion",
+    edits: [{
+      file: "lib/router/handlers/admin/pipeline_deletion.ts",
+      from: "signal: late.signal,",
+      to: "signal: call,",
+    }],
+    job: "lib/router/handlers/admin/admin_handler",
+    filter: "its caller has left",
+  },
+  {
+    name: "slot of a new pipeline is removed with the old one",
+    edits: [{
+      file: "lib/router/handlers/admin/pipeline_deletion.ts",
+      from: "plan && !state.pipelines.get(pipelineId)",
+      to: "plan",
+    }],
+    job: "lib/router/handlers/admin/admin_handler",
+    filter: "applied again",
+  },
+  {
     name: "disk buffer loses its pipeline in a restore",
     edits: [{
       file: "lib/router/handlers/admin/edits/restored_buffers.ts",

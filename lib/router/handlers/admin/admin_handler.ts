@@ -13,27 +13,24 @@ import type {
   StageStatus,
 } from "../../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../../proto/messages/state.ts";
-import { Code, hasCode, invalidArgument } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 import { requiredString } from "../../../base/options.ts";
 import { timestampOf } from "../../../base/wire_time.ts";
 import type { ReplicatedState } from "../../../core/cluster/consensus/replicated_state.ts";
 import type { CallContext, Handlers } from "../../../core/net/rpc/handler.ts";
 import { configOf, storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { ClusterLags } from "../../status/cluster_lags.ts";
-import {
-  copyWarnings,
-  mirrorStatuses,
-} from "../../hosting/stages/copy_reports.ts";
-import { guardedStages } from "../../hosting/stages/guard_notes.ts";
+import { mirrorStatuses } from "../../hosting/stages/copy_reports.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
 import { sourceSchedules } from "../../hosting/stages/scheduled_sources.ts";
 import { firstPage } from "./pipeline_page.ts";
 import { withExclusions } from "../../hosting/placement/excluded_routers.ts";
-import { withRelated } from "../../../base/related.ts";
 import type { Reach } from "../../../core/net/access/reach.ts";
 import { audit, authorOf } from "../audit.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
+import { domainRefusal } from "./domain_refusal.ts";
+import { deletePipeline } from "./pipeline_deletion.ts";
 import { checkedPlan, versionOf } from "./pipeline_checks.ts";
 import {
   drained,
@@ -172,57 +169,9 @@ export class AdminHandler implements AdminHandlers {
     context,
   ) => {
     const pipelineId = await this.#storedId(id, context);
-    const { pipelines } = this.#replicated.state;
-    const stored = pipelines.get(pipelineId),
-      ids = shownIds(pipelines, pipelineId);
-    const plan = stored && storedPlan(stored);
-    if (!force) {
-      // A buffer comes first, because the records in flight are only a part of what it holds.
-      const held = plan && !plan.config.enabled
-        ? await this.hosted.holds(plan)
-        : [];
-      if (held.length > 0) {
-        const error = `Cannot delete pipeline "${id}": ${held.join("; ")}; ` +
-          'enable it until they are delivered, or use "force"';
-        return { success: false, error };
-      }
-      await using search = this.pending.search(pipelineId);
-      const found = await pendingNow(search, context);
-      const holders = found.filter(({ records }) => records > 0);
-      if (holders.length > 0) {
-        const error = `Cannot delete pipeline "${id}": ` +
-          `${pendingTotal(holders)} records are in flight ` +
-          `(${
-            holders.map(({ place, records }) => `${records} at ${place}`)
-              .join(", ")
-          }); ` +
-          'disable it with "drain" first, or use "force"';
-        return { success: false, error };
-      }
-    }
-    const copies = copyWarnings(this.#replicated.state, pipelineId);
-    const guarded = plan ? guardedStages(this.#replicated.state, plan) : [];
-    const review = stored && await this.edits.deletion(stored);
-    const author = authorOf(context);
-    using _deletion = plan && this.hosted.beginDeletion(plan);
-    try {
-      await this.#replicated.change(
-        `delete pipeline "${id}"`,
-        { deletePipeline: { pipelineId, force, author, gaps: review?.gaps } },
-        context.signal,
-        requestIdOf(context),
-      );
-      audit(context, "delete", { pipeline: id });
-      await review?.stored(context.signal);
-      await this.hosted.gaps.remove(pipelineId, context.signal);
-      const left = plan
-        ? [this.hosted.remove(plan), this.hosted.shortfalls(plan, guarded)]
-        : [];
-      const warnings = [copies, await Promise.all(left)].flat(2).map(ids.text);
-      return { success: true, warnings: [...review?.lines ?? [], ...warnings] };
-    } catch (error) {
-      return { success: false, error: domainRefusal(error) };
-    }
+    const { edits, hosted, pending } = this;
+    const parts = { replicated: this.#replicated, edits, hosted, pending };
+    return await deletePipeline(parts, { id, pipelineId, force }, context);
   };
 
   getPipeline: AdminHandlers["getPipeline"] = async (
@@ -428,12 +377,4 @@ export class AdminHandler implements AdminHandlers {
 
 function fileOf(pipeline: Readonly<Pipeline>): PipelineConfig {
   return shownConfig(configOf(pipeline));
-}
-
-/** Converts a refusal to the text for the response body, which no limited token gets. Other errors are thrown. */
-function domainRefusal(error: unknown): string {
-  if (
-    !hasCode(error, Code.AlreadyExists, Code.Aborted, Code.FailedPrecondition)
-  ) throw error;
-  return withRelated(error.message, error.related);
 }

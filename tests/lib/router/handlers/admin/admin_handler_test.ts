@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { Code } from "../../../../../lib/base/errors.ts";
+import { Code, ConveyorError } from "../../../../../lib/base/errors.ts";
 import { requestIdKey } from "../../../../../lib/base/metadata_keys.ts";
 import { pipelineBytesMax } from "../../../../../lib/core/cluster/limits.ts";
 import {
@@ -144,6 +144,55 @@ Deno.test("deletePipeline() refuses an enabled pipeline without force", async ()
   assertEquals((await remove(true)).success, true);
   const { found } = await call(node, "getPipeline", { pipelineId: "orders" });
   assertEquals(found, false);
+});
+
+/** A node with the pipeline "orders". `steps` lists what its deletion does at the servers and with its note. */
+async function deleting(cluster: StateCluster) {
+  const { admin, replicated } = cluster.node(1);
+  await call(cluster.node(1), "createPipeline", { config: pipelineConfig() });
+  const steps: string[] = [];
+  admin.hosted.remove = () => (steps.push("remove"), Promise.resolve([]));
+  admin.hosted.beginDeletion = () => ({
+    [Symbol.dispose]: () => void steps.push("drop note"),
+  });
+  const caller = new AbortController();
+  const context = { signal: caller.signal, peer: "", metadata: {} };
+  const change = replicated.change.bind(replicated);
+  /** `meanwhile` runs after the commit, and before the handler knows of it. */
+  const remove = (meanwhile: () => unknown) => {
+    replicated.change = async (action, command, signal) => {
+      replicated.change = change;
+      const answer = await change(action, command, signal);
+      await meanwhile();
+      signal?.throwIfAborted();
+      return answer;
+    };
+    return admin.deletePipeline({ pipelineId: "orders", force: true }, context);
+  };
+  return { steps, caller, remove };
+}
+
+Deno.test("deletePipeline() removes the slots although its caller has left", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { steps, caller, remove } = await deleting(cluster);
+  await remove(() => caller.abort());
+  assertEquals(steps, ["remove", "drop note"]);
+});
+
+Deno.test("deletePipeline() keeps its note if the outcome is unknown", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { steps, remove } = await deleting(cluster);
+  const stop = new ConveyorError(Code.Unavailable, "The router stops");
+  await rejection(remove(() => Promise.reject(stop)), Code.Unavailable);
+  assertEquals(steps, []);
+});
+
+Deno.test("deletePipeline() spares the slots of a pipeline that was applied again", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { steps, remove } = await deleting(cluster);
+  const config = pipelineConfig();
+  await remove(() => call(cluster.node(1), "createPipeline", { config }));
+  assertEquals(steps, ["drop note"]);
 });
 
 Deno.test("disablePipeline() with drain waits for records in flight", async () => {
