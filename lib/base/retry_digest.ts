@@ -4,6 +4,19 @@ import { createHash } from "node:crypto";
 /** Metadata that describes one attempt, and not the record: its trace, its signature, and its count. */
 const attemptName =
   /^(trace(parent|state)|stripe-signature|(webhook|svix)-(signature|timestamp)|x-slack-(signature|request-timestamp|retry-(num|reason)))$/;
+/** The first letters of these names. They spare most names their decoding. */
+const attemptLetters = new TextEncoder().encode("tswx");
+const decoder = new TextDecoder();
+
+/** True if the name between `start` and `end` is that of such metadata. */
+export function namesAttempt(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  return attemptLetters.includes(bytes[start]!) &&
+    attemptName.test(decoder.decode(bytes.subarray(start, end)));
+}
 
 /** Equal for two attempts. The order of the metadata does not count. */
 export function retryDigest(

@@ -110,6 +110,15 @@ export const bufferMutants: readonly Mutant[] = [
     filter: "applied again",
   },
   {
+    name: "buffer takes a record with other metadata for a repeat",
+    edits: [{
+      file: "lib/connectors/shared/buffer/unpacker.ts",
+      from: "if (isContent(reader, tag)) {",
+      to: "if (tag === payloadTag) {",
+    }],
+    job: "lib/connectors/shared/buffer/unpacker",
+  },
+  {
     name: "disk buffer loses its pipeline in a restore",
     edits: [{
       file: "lib/router/handlers/admin/edits/restored_buffers.ts",

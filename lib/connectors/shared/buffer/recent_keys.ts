@@ -17,7 +17,7 @@ import { bufferRepeatMs } from "./limits.ts";
 /** A buffer does not look for repeats of records with a longer idempotency key. */
 const bufferRepeatKeyBytesMax = 512;
 
-/** Keeps two generations of keys, each with the checksum of its payload, and drops the older one whole. */
+/** Keeps two generations of keys, each with the checksum of its content, and drops the older one whole. */
 export class RecentKeys {
   readonly #keysMax: number;
   #older = new Generation();

@@ -2,6 +2,7 @@
 import { FieldReader } from "../../../../proto/field_reader.ts";
 import type { RecordId } from "../../../../proto/messages/common.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
+import { namesAttempt } from "../../../base/retry_digest.ts";
 import type { BatchBuilder } from "../../../core/records/batch_builder.ts";
 import { BatchView } from "../../../core/records/batch_view.ts";
 import type { BufferOptions } from "../contract/definition.ts";
@@ -18,6 +19,8 @@ const eventTimeTag = 0x32;
 const cellsTag = 0xa2;
 /** RecordId.idempotency_key */
 const idempotencyKeyTag = 0x22;
+/** The name in an entry of the metadata. */
+const nameTag = 0x0a;
 
 export class Unpacker {
   readonly #recent: RecentKeys;
@@ -61,6 +64,8 @@ export class Unpacker {
     let once = 0, onceEnd = 0;
     let key = 0, keyEnd = 0;
     let payload = 0, payloadEnd = 0;
+    // A sum does not depend on the order of the metadata.
+    let checksum = 0;
     while (reader.pos < end) {
       const start = reader.pos;
       const tag = reader.field();
@@ -76,10 +81,12 @@ export class Unpacker {
       }
       if (tag === keyTag) ({ pos: key, valueEnd: keyEnd } = reader);
       if (tag === payloadTag) ({ pos: payload, valueEnd: payloadEnd } = reader);
+      if (isContent(reader, tag)) {
+        checksum = checksum + crc32cIn(view, start, reader.valueEnd) | 0;
+      }
       reader.skipValue(tag);
       if (isCopied(tag)) fields.range(view, start, reader.pos);
     }
-    const checksum = crc32cIn(view, payload, payloadEnd) | 0;
     // Settled records are remembered too, because their repeats can follow.
     if (
       this.#recent.isRepeat(view, once, onceEnd, checksum, atMs) || isSettled
@@ -92,6 +99,17 @@ export class Unpacker {
     batch.payload.range(view, payload, payloadEnd);
     return true;
   }
+}
+
+/** True if a repeat has the same value in the field that `reader` has just begun. Some sources set a new event time. */
+function isContent({ buf, pos, valueEnd }: FieldReader, tag: number): boolean {
+  if (tag !== metadataTag) {
+    return (tag === payloadTag || tag === typeTag || tag === keyTag) &&
+      pos < valueEnd;
+  }
+  // The names of an attempt are short, so one byte has their length.
+  return buf[pos] !== nameTag ||
+    !namesAttempt(buf, pos + 2, pos + 2 + buf[pos + 1]!);
 }
 
 function isCopied(tag: number): boolean {
