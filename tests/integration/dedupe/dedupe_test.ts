@@ -118,11 +118,13 @@ Deno.test("a reset of a buffer sends again what has passed a blocked record", as
   const files = new Files(router);
   const pipeline = (badId: number) =>
     `{ id: p, enabled: true, buffer: { disk: { keep: 1h, partitions: 1 } },
-      edges: [in -> new -> write, in -> check -> other], stages: [
+      edges: [in -> new -> write, check -> other,
+        { from_stage: in, to_stage: check, condition: { expression: record.json.id == 2 } }],
+      stages: [
       { id: in, source: shop },
       { id: new, dedupe: { key: json.id, within: 1h } },
       { id: write, connector: { file: { path: out.jsonl } } },
-      { id: check, function: "export default ({ json }) => { if (json.id === ${badId}) throw new Error('bad'); return { json }; }" },
+      { id: check, on_error: block, function: "export default ({ json }) => { if (json.id === ${badId}) throw new Error('bad'); return { json }; }" },
       { id: other, connector: { file: { path: other.jsonl } } }] }`;
   await router.apply(pipeline(2));
   let n = 0;
