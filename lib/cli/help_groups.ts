@@ -27,6 +27,13 @@ export const helpGroups: HelpGroups = {
   "Repair after a failure": ["problems", "letters", "gaps", "offsets"],
   "Look after a mirror": ["verify", "recopy", "cutover"],
   "Write and run services": ["services", "proto", "check-service", "sidecar"],
-  "Run a cluster": ["nodes", "backup", "recover", "access", "token"],
+  "Run a cluster": [
+    "nodes",
+    "outdated",
+    "backup",
+    "recover",
+    "access",
+    "token",
+  ],
   "Set up an editor or a shell": ["schema", "completion"],
 };

@@ -64,6 +64,8 @@ export const parts = {
   "./commands/pipeline_file/pipeline_schema": () =>
     import("./commands/pipeline_file/pipeline_schema.ts"),
   "./commands/pipelines/apply": () => import("./commands/pipelines/apply.ts"),
+  "./commands/pipelines/outdated": () =>
+    import("./commands/pipelines/outdated.ts"),
   "./commands/pipelines/history": () =>
     import("./commands/pipelines/history.ts"),
   "./commands/pipelines/pipelines": () =>

@@ -12,6 +12,10 @@ import type { ReplicatedState } from "../core/cluster/consensus/replicated_state
 import { hostedCountIn } from "../core/cluster/state/pipeline_outline.ts";
 import type { StateEvent } from "../core/cluster/state/types.ts";
 import { runnable } from "../pipelines/plan/compile.ts";
+import {
+  type NeededEdit,
+  neededEdits,
+} from "../pipelines/plan/needed_edits.ts";
 import { storedPlan } from "../pipelines/plan/stored_plan.ts";
 import type { Flow } from "../core/flow/front/flow.ts";
 import { runnablePipeline } from "../core/flow/pipelines/runnable_pipeline.ts";
@@ -54,6 +58,8 @@ export class PipelineSupervisor {
   readonly #running: Map<string, Readonly<Pipeline>> = new Map();
   /** Ids of the enabled pipelines that this version cannot run. */
   readonly invalidIds: Set<string> = new Set();
+  /** By the id of a running pipeline that needs some. */
+  readonly neededEdits: Map<string, readonly NeededEdit[]> = new Map();
   /** Set while pipelines are being updated. */
   #taking: Promise<void> | undefined;
   #watching: Promise<void> | undefined;
@@ -245,16 +251,20 @@ export class PipelineSupervisor {
     }
     const before = this.#running.get(pipelineId);
     if (before && isSame(before, pipeline)) return;
-    const compiled = runnablePipeline(
-      pipelineId,
-      () => runnable(storedPlan(pipeline)),
-    );
+    let edits: readonly NeededEdit[] = [];
+    const compiled = runnablePipeline(pipelineId, () => {
+      const plan = storedPlan(pipeline);
+      edits = neededEdits(plan);
+      return runnable(plan);
+    });
     if (compiled === undefined) {
       this.#stop(pipelineId);
       this.invalidIds.add(pipelineId);
       return;
     }
     this.invalidIds.delete(pipelineId);
+    if (edits.length > 0) this.neededEdits.set(pipelineId, edits);
+    else this.neededEdits.delete(pipelineId);
     this.#running.set(pipelineId, pipeline);
     this.#pipelines.setPipeline(compiled);
   }
@@ -262,6 +272,7 @@ export class PipelineSupervisor {
   /** The old version finishes its records. */
   #stop(pipelineId: string): void {
     this.invalidIds.delete(pipelineId);
+    this.neededEdits.delete(pipelineId);
     if (!this.#running.delete(pipelineId)) return;
     void this.#pipelines.removePipeline(pipelineId);
   }

@@ -52,6 +52,7 @@ import { type StartedRecords, startRecords } from "./start/start_records.ts";
 import { nameFactsOf } from "../core/cluster/state/name_facts.ts";
 import { startServices } from "./start/start_services.ts";
 import { StartedParts } from "./start/started_parts.ts";
+import { outdatedPipelines } from "./problems/outdated_pipelines.ts";
 import { invalidPipelines } from "./problems/process_finders.ts";
 import { followRenames } from "./follow_renames.ts";
 
@@ -262,6 +263,7 @@ export class RunningRouter {
       losses.findings,
       undeleted,
       () => invalidPipelines(records.supervisor.invalidIds),
+      () => outdatedPipelines(records.supervisor.neededEdits),
     );
     const server = this.#server = this.#newServer();
     services.addPublic(gated(server));

@@ -2,6 +2,30 @@
 import type { Mutant } from "./mutant.ts";
 
 export const fileMutants: readonly Mutant[] = [{
+  name: "files: stored cells without types reach a function",
+  edits: [{
+    file: "lib/pipelines/plan/current_form.ts",
+    from: "return stage.config.function || ",
+    to: "return ",
+  }],
+  job: "lib/pipelines/plan/current_form",
+}, {
+  name: "files: a stored webhook refuses cells for good",
+  edits: [{
+    file: "lib/connectors/http/request_typing.ts",
+    from: "if (this.#awaitsEdit) throw",
+    to: "if (false) throw",
+  }],
+  job: "stored/0e33c0539_edits",
+}, {
+  name: "files: records reach a stored condition that is refused",
+  edits: [{
+    file: "lib/core/flow/pipelines/pipeline_run.ts",
+    from: 'if ("awaitsEdit" in settings)',
+    to: "if (false)",
+  }],
+  job: "stored/0e33c0539_edits",
+}, {
   name: "files: totals get cells without types",
   edits: [{
     file: "lib/pipelines/plan/cell_paths.ts",

@@ -34,9 +34,9 @@ export const tableMutants: readonly Mutant[] = [
   mutant(
     "a stored warn refuses records",
     stored,
-    "connectors/shared/sql/table.ts",
-    'return create ? "add" : "ignore"',
-    'return "dead_letter"',
+    "pipelines/plan/current_form.ts",
+    'addsColumns ? undefined : "ignore"',
+    '"dead_letter"',
   ),
   mutant(
     "the server guesses the unit of an interval",

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { pathToFileURL } from "node:url";
 import { digestOf } from "../../lib/router/hosting/placement/stage_digest.ts";
+import { withoutImpliedOptions } from "../../lib/pipelines/plan/cell_paths.ts";
 import { hostedStages } from "../../lib/pipelines/plan/hosted_stages.ts";
 import { Plan } from "../../lib/pipelines/plan/plan.ts";
 import { ErrorPolicy } from "../../proto/messages/router.ts";
@@ -23,6 +24,9 @@ const functions = [{ code }, { code, hosts }, {
 }];
 const file = (options) => ({ connector: { file: options } });
 const out = file({ path: "out.jsonl" });
+const table = {
+  connector: { sqlite: { path: "a.db", table: "t", unknown_fields: "ignore" } },
+};
 const sources = [{}, { types: { n: "text" } }]
   .map((more) => file({ path: "in.jsonl", ...more }));
 const buffer = { jetstream: { servers: ["127.0.0.1:4222"], stream: "a" } };
@@ -60,6 +64,13 @@ testOrSkip(
       for (const more of [{}, { buffer }]) {
         assertSame(linePlan("p", [...parts, out], more).config);
       }
+    }
+    for (const more of [{}, { buffer }]) {
+      const parts = [file({ path: "in/" }), { function: { code } }, table];
+      const config = withoutImpliedOptions(linePlan("p", parts, more).config);
+      const { connector } = config.stages[2];
+      connector.options = connector.options.replace("ignore", "warn");
+      assertSame(config);
     }
   },
 );

@@ -55,6 +55,11 @@ export const clusterCommands: readonly Command[] = [
     run: late("./commands/cluster/cluster", "transferLead"),
   },
   {
+    name: "outdated",
+    help: "list the pipelines that wait for an edit in this version",
+    run: late("./commands/pipelines/outdated", "outdated"),
+  },
+  {
     name: "recover",
     help: "after a lost majority, make a cluster from --data-dir",
     flags: [{ name: "yes", help: "do not ask first" }],

@@ -93,7 +93,7 @@ export type ClickHouseOptions = ValueOf<typeof options>;
 /** Without the option, the server's own setting in `settings` decides. */
 export function ignoresUnknownFields(options: ClickHouseOptions): boolean {
   return options.unknown_fields
-    ? options.unknown_fields !== "dead_letter"
+    ? options.unknown_fields === "ignore"
     : isOn(options, "input_format_skip_unknown_fields");
 }
 

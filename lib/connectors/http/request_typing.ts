@@ -1,7 +1,7 @@
 /** Applies the option `types` to the records of requests. Each request is its own sample. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import { messageOf } from "../../base/errors.ts";
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import {
   type GivenTypes,
   requireTypes,
@@ -20,6 +20,8 @@ export class RequestTyping {
   readonly #stage: StageContext;
   readonly #keepsJson: boolean;
   #hasWarned = false;
+  /** It stays true, because a request can arrive between the edit and the new reader. */
+  #awaitsEdit = false;
 
   constructor(types: GivenTypes, stage: StageContext) {
     this.#types = types;
@@ -29,7 +31,7 @@ export class RequestTyping {
 
   /** Announces the types. Refuses the whole request if a value does not fit. */
   async typed(records: Records, path: string): Promise<Records> {
-    if (records.some(({ cells }) => cells)) this.#requireTypes();
+    if (records.some(({ cells }) => cells)) await this.#requireTypes();
     else if (this.#keepsJson) return records;
     const log = ReadingLog.of(this.#stage.log, this.#types);
     const typing = new RowTyping(
@@ -57,11 +59,13 @@ export class RequestTyping {
     return typed;
   }
 
-  #requireTypes(): void {
+  async #requireTypes(): Promise<void> {
     try {
       requireTypes(this.#types);
     } catch (error) {
       const text = `Cannot read the body: ${messageOf(error)}`;
+      this.#awaitsEdit ||= await this.#stage.awaitsTypes?.() ?? false;
+      if (this.#awaitsEdit) throw new ConveyorError(Code.Unavailable, text);
       throw new RefusedRequest(415, text);
     }
   }

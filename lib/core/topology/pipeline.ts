@@ -19,6 +19,7 @@ import {
   topologicalOrder,
 } from "./graph.ts";
 import { letterSelection } from "./letter_stage.ts";
+import { refusalsOf } from "./route.ts";
 import { SettingReader } from "./setting_reader.ts";
 import { RouteCompiler } from "./stage_routes.ts";
 import { stageSettings, type UnroutedStage } from "./stage_settings.ts";
@@ -81,8 +82,15 @@ export function compilePipeline(
         : []
     ),
   );
+  const refusing = new Set(
+    routes.flatMap((each, i) => refusalsOf(each).length > 0 ? [i] : []),
+  );
+  const awaitsEdit = (source: number): boolean =>
+    refusing.size > 0 &&
+    !reachable(compiler.targets, [source]).isDisjointFrom(refusing);
   const stages = settings.map((stage, i) => ({
     ...stage!,
+    ...stage!.kind === "source" && awaitsEdit(i) && { awaitsEdit: true },
     ...stage!.kind === "sink" && (joins.has(i) || config.stages[i]!.ownKeys) &&
       { extendsKeys: true },
     ...stage!.kind === "source" && stage!.selector.hosted &&

@@ -2,6 +2,7 @@
  * Selects the next stages for the records of a batch. The result is a list of records for each
  * stage, not a list of stages for each record. If a stage has no conditions, no record is read.
  */
+import type { FieldViolation } from "../../base/errors.ts";
 import type { RecordField } from "./expressions/expression_record.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import {
@@ -180,4 +181,11 @@ export function readsField(routes: StageRoutes, field: RecordField): boolean {
   if (routes.kind === "fixed") return false;
   return (routes.kind === "edges" ? routes.edges : routes.rules)
     .some(({ condition }) => condition.reads.has(field));
+}
+
+/** The rules that the stored conditions of the routes break. */
+export function refusalsOf(routes: StageRoutes): readonly FieldViolation[] {
+  if (routes.kind === "fixed") return [];
+  return (routes.kind === "edges" ? routes.edges : routes.rules)
+    .flatMap(({ condition }) => condition.refusals ?? []);
 }

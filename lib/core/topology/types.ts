@@ -87,6 +87,8 @@ export interface SourceStage extends StageSettings {
   readonly kind: "source";
   /** For a connector, the indexes of the next stages that may get its unreadable records. */
   readonly unreadableTo?: readonly number[];
+  /** True if its records wait here, because they could reach a condition that has `refusals`. */
+  readonly awaitsEdit?: true;
   /** True for a connector that can give equal content equal idempotency keys. */
   readonly keysByContent?: boolean;
   /** True if a later stage needs the values that an update can omit. What was read for a version without this is read again. */

@@ -6,7 +6,7 @@
  *   tables and Parquet                    types: auto            a number
  *   both, or to a function                types: {}              refused, because "19.90" + 5 is "19.905"
  *
- * The router stores the decision with the pipeline. So a pipeline that was stored without it runs on as it is.
+ * The router stores the decision with the pipeline. For a pipeline that was stored without it, see `current_form.ts`.
  */
 import type {
   ConnectorConfig,
@@ -103,9 +103,20 @@ export function cellFaults(plan: Plan): readonly FieldViolation[] {
 
 /** The pipeline may be stored without `types`, with keys of texts. So the first advice keeps those keys. */
 function cellAdvice(plan: Plan, sourceId: string): string {
+  const keeping = keyKeepingAdvice(plan, sourceId);
+  return keeping === undefined
+    ? typesAdvice()
+    : `${keeping}. A new pipeline has a choice. ${typesAdvice()}`;
+}
+
+/** Undefined if no stage stores keys that come from the cells. */
+export function keyKeepingAdvice(
+  plan: Plan,
+  sourceId: string,
+): string | undefined {
   const keyed = keyedStages(plan, sourceId)
     .filter((it) => it.columns.length > 0 || it.hasAll || it.mayHaveOthers);
-  if (keyed.length === 0) return typesAdvice();
+  if (keyed.length === 0) return undefined;
   const names = keyed.map(({ stage }) => nameOf(stage)).join(" and ");
   const rules = keyed.flatMap((each) =>
     each.columns.map((column) => [column, plainCellRule(each)] as const)
@@ -116,7 +127,7 @@ function cellAdvice(plan: Plan, sourceId: string): string {
     ? { [otherColumns]: { type: "text", keep_empty: true } }
     : typesWith(rules, "auto");
   const option = optionText("source", "types", types);
-  return `To keep any stored keys of ${names}, set ${option}. A new pipeline has a choice. ${typesAdvice()}`;
+  return `To keep any stored keys of ${names}, set ${option}`;
 }
 
 function impliedBy(
@@ -150,7 +161,7 @@ function readsValues(
   return stage.kind !== "sink" || !config.connector || !!facts.totals;
 }
 
-function routesByPayload({ routes }: CompiledStage): boolean {
+export function routesByPayload({ routes }: CompiledStage): boolean {
   if (routes.kind === "fixed") return false;
   return (routes.kind === "edges" ? routes.edges : routes.rules).some((
     { condition: { reads } },

@@ -28,9 +28,9 @@ export function compileWithFacts(
   plan: Plan,
   isStored: boolean,
 ): PipelineResult {
-  const { config, stages, reading } = plan;
+  const { current, stages, reading } = plan;
   const batched = {
-    ...config,
+    ...current,
     stages: stages.map((it) => withBatch(plan, it)),
   };
   const result = compilePipeline(batched, isStored);
@@ -130,7 +130,7 @@ function withCommitsFor(
 
 /** A stage that sets only the size of its batches keeps the linger of its connector. */
 function withBatch(plan: Plan, stage: PlannedStage): Stage {
-  const { config } = stage;
+  const config = plan.current.stages[stage.index]!;
   const defaults = blockBatch(plan, stage) ?? connectorBatch(stage);
   if (defaults === undefined || config.batch?.linger) return config;
   // Encoding and decoding fills in the missing fields.

@@ -21,6 +21,7 @@ import {
   withoutImpliedOptions,
 } from "./cell_paths.ts";
 import { compileWithFacts } from "./compile.ts";
+import { currentForm } from "./current_form.ts";
 import { edgeFaults, edgeWarnings } from "./checks/edge_checks.ts";
 import { letterSinkFaults } from "./checks/letter_checks.ts";
 import { lateWriteWarnings } from "./checks/late_write_checks.ts";
@@ -49,6 +50,7 @@ export class Plan {
   /** The long form, which routers store. */
   readonly config: PipelineConfig;
   readonly #written: Omit<LongForm, "config"> | undefined;
+  #current: PipelineConfig | undefined;
   #reading: Reading | undefined;
   #compiled: PipelineResult | undefined;
   #running: Plan | undefined;
@@ -76,8 +78,22 @@ export class Plan {
     return new Plan({ ...this.config, id }, this.#written);
   }
 
+  /** The configuration without old forms. The options, the facts and the graph come from it. */
+  get current(): PipelineConfig {
+    if (this.#written) return this.config;
+    return this.#current ??= currentForm(this.config, (config) => {
+      const plan = new Plan(config);
+      plan.#current = config;
+      return plan;
+    });
+  }
+
   get reading(): Reading {
-    return this.#reading ??= readingOf(this.config, !this.#written);
+    return this.#reading ??= readingOf(
+      this.config,
+      this.current,
+      !this.#written,
+    );
   }
 
   get stages(): readonly PlannedStage[] {

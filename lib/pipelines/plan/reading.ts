@@ -38,16 +38,22 @@ export interface PlannedStage {
   readonly facts: Facts;
 }
 
-export function readingOf(config: PipelineConfig, isStored = false): Reading {
+/** The options come from `current`. A stage keeps its stored `config`, which edits and dead letters compare. */
+export function readingOf(
+  config: PipelineConfig,
+  current: PipelineConfig = config,
+  isStored = false,
+): Reading {
   const faults = new Faults(isStored), bufferFaults = new Faults(isStored);
-  const letterStage = letterStageOf(config);
+  const letterStage = letterStageOf(current);
   return {
-    stages: config.stages.map((stage, index) =>
-      readStage(config.id, stage, index, faults)
-    ),
+    stages: current.stages.map((stage, index) => ({
+      ...readStage(config.id, stage, index, faults),
+      config: config.stages[index]!,
+    })),
     letterSink: letterStage && readStage(config.id, letterStage, -1, faults),
     faults,
-    buffer: readBuffer(config, bufferFaults),
+    buffer: readBuffer(current, bufferFaults),
     bufferFaults,
   };
 }

@@ -74,6 +74,8 @@ export interface StageContext extends StageName {
   readonly keyOrigins?: () => Promise<KeyOrigins | undefined>;
   /** For a sink whose table lacks a column. An edit can change this answer too. */
   readonly feeders?: () => Promise<Feeders>;
+  /** For a source that refuses cells. True if its pipeline was stored when it took them, so its senders count on it. */
+  readonly awaitsTypes?: () => Promise<boolean>;
   /** For a sink whose table is missing. Has a text if a new table would lack the rows behind a cursor. */
   readonly newTableRefusal?: () => Promise<string | undefined>;
 }

@@ -37,8 +37,7 @@ export function readDefined(
   const before = faults.count;
   for (const [option, reason] of Object.entries(removed)) {
     if (!Object.hasOwn(value ?? {}, option)) continue;
-    if (faults.isStored) Reflect.deleteProperty(value as object, option);
-    else faults.addDescription(`${at}.${option}`, `must be removed: ${reason}`);
+    faults.addDescription(`${at}.${option}`, `must be removed: ${reason}`);
   }
   // A stored pipeline can have an unknown placeholder as plain text, and must go on.
   if (!faults.isStored) checkPlaceholders(value, type, at, faults);

@@ -19,8 +19,7 @@ import { isNotice } from "./notices.ts";
 
 const char = { quote: 34, n: 110 };
 
-/** Only a stored pipeline has `warn`. */
-export type UnknownFields = "ignore" | "dead_letter" | "warn";
+export type UnknownFields = "ignore" | "dead_letter";
 
 const rules = choice("ignore", "dead_letter");
 const warnRule =
@@ -35,8 +34,8 @@ export function unknownFieldsField(
       type: rules.type,
       read(value, path, faults) {
         if (value !== "warn") return rules.read(value, path, faults);
-        faults.addIfNew(path, warnRule, value);
-        return value;
+        faults.add(path, warnRule, value);
+        return "ignore";
       },
     },
     "What happens to a record that has a field without a column.",

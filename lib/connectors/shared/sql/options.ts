@@ -147,7 +147,7 @@ export function tableConflict(
     version,
     on_conflict: on_conflict !== "error",
     tombstones: options.tombstones === "delete",
-    unknown_fields: (options.unknown_fields ?? "warn") !== "warn",
+    unknown_fields: options.unknown_fields,
   });
   if (conflict || options.mirror) return conflict;
   return table === ""

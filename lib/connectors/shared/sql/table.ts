@@ -199,7 +199,6 @@ export function tableOf<C extends StoredColumn>(
 function unknownFieldsOf(
   { unknown_fields, create }: TableOptions,
 ): Table["unknownFields"] {
-  if (unknown_fields === "warn") return create ? "add" : "ignore";
   return unknown_fields ?? (create ? "add" : "dead_letter");
 }
 

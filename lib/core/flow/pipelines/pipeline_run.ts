@@ -26,7 +26,7 @@ import { leadsAstray } from "../stages/chosen_sinks.ts";
 /** Longest linger of a pipeline during a replay, which has too few records in flight to fill the largest batches. */
 const replayLingerMsMax = 1_000;
 
-/** Records that wait for older versions. */
+/** Records that wait for older versions, or for an edit. */
 interface Held {
   readonly stage: number;
   readonly buffer: RecordBuffer;
@@ -111,8 +111,9 @@ export class PipelineRun implements PipelineScope {
     return this.#isOpen;
   }
 
-  /** True while records wait for a service or for the store of dead letters. An open relay is at work, whatever failed before. */
+  /** True while records wait for a service, an edit or the store of dead letters. An open relay is at work, whatever failed before. */
   get isWaiting(): boolean {
+    if (this.#isOpen && this.#held.length > 0) return true;
     return this.stages.some((
       { trouble, awaitedQuota, buffered, busy, settings },
     ) =>
@@ -189,7 +190,11 @@ export class PipelineRun implements PipelineScope {
 
   /** Accepts records at a source stage. Each record has a branch for it already. */
   enter(stage: number, buffer: RecordBuffer, records: Records): void {
-    if (this.#isOpen) return this.begin(stage, buffer, records);
+    if (this.#isOpen) this.begin(stage, buffer, records);
+    else this.#hold(stage, buffer, records);
+  }
+
+  #hold(stage: number, buffer: RecordBuffer, records: Records): void {
     buffer.retain();
     this.#branches += buffer.countOf(records);
     this.#held.push({ stage, buffer, records });
@@ -203,7 +208,9 @@ export class PipelineRun implements PipelineScope {
 
   /** Sends records to the stages behind a source stage, before all records that wait. */
   begin(stage: number, buffer: RecordBuffer, all: Records): void {
-    const { tracker } = this.context;
+    const { counters, deadLetters, settings } = this.stages[stage]!;
+    if ("awaitsEdit" in settings) return this.#hold(stage, buffer, all);
+    const { tracker, ports: { messageBytesMax } } = this.context;
     this.#branches += buffer.countOf(all);
     const wasSettled = (i: number) =>
       tracker.passageOf(buffer.slots[i]!) === "settled";
@@ -212,9 +219,7 @@ export class PipelineRun implements PipelineScope {
       : all;
     const count = buffer.countOf(records);
     if (count === 0) return;
-    const { counters, deadLetters, settings } = this.stages[stage]!;
     counters.processed += count;
-    const { messageBytesMax } = this.context.ports;
     const failure = tooLargeFailure(settings, buffer.view, messageBytesMax);
     if (failure) deadLetters.add(buffer, 0, failure);
     else this.forward(stage, buffer, records);

@@ -37,7 +37,8 @@ export class Station implements StagePlace {
     this.next = next;
     this.pipeline = run.pipeline;
     this.stage = settings;
-    this.isHeld = settings.kind === "source" && !run.isOpen;
+    this.isHeld = settings.kind === "source" &&
+      (!run.isOpen || !!settings.awaitsEdit);
     this.#routesOfHeld = run.routesOfHeld(settings.index);
     this.hasLetters = stage.deadLetters.count > 0;
     this.#index = stages.findIndex(({ id }) => id === settings.id);

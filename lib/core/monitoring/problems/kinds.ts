@@ -79,6 +79,11 @@ const kinds = {
     advice:
       'Find "Cannot run pipeline" in the log. Then upgrade the process, or apply a corrected pipeline',
   },
+  edit_needed: {
+    severity: "critical",
+    explains: [...backlog, ...noInput, ...heldUp, "requests_refused"],
+    advice: 'Run "conveyor outdated", and apply the edit that it names',
+  },
   dead_letters_full: {
     severity: "critical",
     opensAfterMs: secondLookMs,

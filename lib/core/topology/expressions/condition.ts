@@ -3,6 +3,7 @@
  * it needs: `and` and `or` stop at the first condition that decides. Conditions that always or
  * never hold are recognized, so that whole batches can pass without being read.
  */
+import { type FieldViolation, quote } from "../../../base/errors.ts";
 import { patternCharsMax } from "../../limits.ts";
 import type {
   Condition as ConditionMessage,
@@ -29,6 +30,8 @@ export interface Condition {
    * null. If the result depends on an expression that fails on a value, it is that failure.
    */
   readonly holds: (record: RecordReader) => boolean | ExpressionFailure;
+  /** The rules that a stored condition breaks. No record may reach such a condition. */
+  readonly refusals?: readonly FieldViolation[];
 }
 
 const nothing: ReadonlySet<RecordField> = new Set();
@@ -42,6 +45,8 @@ export const never: Condition = { reads: nothing, holds: () => false };
 export class ConditionCompiler {
   readonly #slots: Map<string, number> = new Map();
   readonly #faults: Faults;
+  /** For the condition that is being compiled. */
+  #refusals: FieldViolation[] = [];
   #count = 0;
 
   constructor(faults: Faults) {
@@ -60,7 +65,17 @@ export class ConditionCompiler {
    * Errors are added to the list of faults.
    */
   compile(condition: ConditionMessage | undefined, path: string): Condition {
-    return condition === undefined ? always : this.#any(condition, path, 1);
+    if (condition === undefined) return always;
+    const refusals = this.#refusals = [];
+    const compiled = this.#any(condition, path, 1);
+    return refusals.length > 0 ? { ...compiled, refusals } : compiled;
+  }
+
+  /** A stored pipeline can break this rule. It stays valid, so that its ports and its buffer work. */
+  #refuse(field: string, rule: string, found: unknown): void {
+    this.#faults.addIfNew(field, rule, found);
+    const description = `${rule}, found ${quote(found)}`;
+    this.#refusals.push({ field, description });
   }
 
   #any(condition: ConditionMessage, path: string, depth: number): Condition {
@@ -105,7 +120,7 @@ export class ConditionCompiler {
         return always;
       case "recordType":
         if (condition.recordType!.startsWith("re:")) {
-          this.#faults.addIfNew(
+          this.#refuse(
             path,
             'must be a record type, where "*" matches any characters: "re:" works in metadata_match only',
             condition.recordType,
@@ -208,7 +223,7 @@ export class ConditionCompiler {
     const { reads, metadataKeys, test, hugeInteger, timeFault } =
       result.expression;
     if (hugeInteger !== undefined) {
-      this.#faults.addIfNew(
+      this.#refuse(
         path,
         `must use 64-bit integers, not ${hugeInteger}`,
         source,
@@ -216,7 +231,7 @@ export class ConditionCompiler {
     }
     if (timeFault !== undefined) {
       const rule = `must be a CEL expression over record: ${timeFault}`;
-      this.#faults.addIfNew(path, rule, source);
+      this.#refuse(path, rule, source);
     }
     for (const key of metadataKeys) this.#slot(key);
     return {

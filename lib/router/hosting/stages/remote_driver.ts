@@ -270,6 +270,7 @@ export class RemoteDriver implements Tenant {
       }),
       keyOrigins: () => host.keyOrigins!(stage),
       feeders: () => host.feeders?.(stage) ?? "senders",
+      awaitsTypes: () => host.awaitsTypes?.(stage) ?? false,
       newTableRefusal: () => host.written?.refusal(stage),
       admit: (batches) => {
         this.#acks.release();

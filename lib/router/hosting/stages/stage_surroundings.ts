@@ -7,6 +7,7 @@ import type {
 } from "../../../connectors/shared/contract/facts.ts";
 import { keyOrigins } from "../../../pipelines/plan/checks/aggregate_checks.ts";
 import { feedersOf } from "../../../pipelines/plan/feeders.ts";
+import { awaitsTypes } from "../../../pipelines/plan/needed_edits.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { GapState } from "./gap_checkpoints.ts";
 import { storedSinksBehind } from "./mirror_copies.ts";
@@ -15,6 +16,7 @@ export interface Surroundings {
   readonly sinksBehind: (stage: StageName) => SinksBehind;
   readonly keyOrigins: (stage: StageName) => KeyOrigins | undefined;
   readonly feeders: (stage: StageName) => Feeders;
+  readonly awaitsTypes: (stage: StageName) => boolean;
 }
 
 export function stageSurroundings(
@@ -29,6 +31,10 @@ export function stageSurroundings(
     feeders({ pipelineId, stageId }) {
       const pipeline = replicated.state.pipelines.get(pipelineId);
       return pipeline ? feedersOf(storedPlan(pipeline), stageId) : "senders";
+    },
+    awaitsTypes({ pipelineId, stageId }) {
+      const pipeline = replicated.state.pipelines.get(pipelineId);
+      return !!pipeline && awaitsTypes(storedPlan(pipeline), stageId);
     },
   };
 }

@@ -58,6 +58,7 @@ export function contextOf(router: Router, setup: DriverSetup): StageContext {
     sinksBehind: () => router.call("sinksBehind", undefined),
     keyOrigins: () => router.call("keyOrigins", undefined),
     feeders: () => router.call("feeders", undefined),
+    awaitsTypes: () => router.call("awaitsTypes", undefined),
     newTableRefusal: () => router.call("newTableRefusal", undefined),
   };
 }

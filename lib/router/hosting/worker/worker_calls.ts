@@ -287,6 +287,7 @@ export interface RouterCalls {
   sinksBehind(): SinksBehind;
   keyOrigins(): KeyOrigins | undefined;
   feeders(): Feeders;
+  awaitsTypes(): boolean;
   newTableRefusal(): string | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Goal: new pipelines with a certain mistake are refused, but stored pipelines with that mistake
- * keep running. Method: each such mistake, compiled as a new and as a stored pipeline.
+ * stay valid, and their records wait. Method: each such mistake, compiled as a new and as a stored pipeline.
  */
 import { assertEquals } from "@std/assert";
 import { compilePipeline } from "../../../../lib/core/topology/pipeline.ts";
@@ -29,7 +29,7 @@ for (
     ],
   ] as const
 ) {
-  Deno.test(`compilePipeline() refuses a new pipeline with ${name}, and runs a stored one`, () => {
+  Deno.test(`compilePipeline() refuses a new pipeline with ${name}, and holds the records of a stored one`, () => {
     const config = pipelineConfig(
       {
         stages: [stage("in", "source"), stage("out", "sink")],
@@ -38,6 +38,7 @@ for (
     );
     const fresh = compilePipeline(config);
     assertEquals(fresh.kind === "invalid" && fresh.faults[0]!.field, field);
-    assertEquals(compilePipeline(config, true).kind, "valid");
+    const { pipeline } = compilePipeline(config, true);
+    assertEquals(pipeline.sources[0].awaitsEdit, true);
   });
 }

@@ -14,6 +14,7 @@ const exempt: Partial<Record<AdviceName, string>> = {
   gap: "its command only lists data that never arrived",
   restore_loss: "a lost pipeline has no records",
   pipeline_invalid: "the pipeline takes no records",
+  edit_needed: "tests/stored/0e33c0539_edits_test.ts follows it",
   source_failing: "the records have not arrived",
   source_starved:
     "its flags change no pipeline, and the tests of neighbours try them",

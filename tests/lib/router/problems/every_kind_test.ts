@@ -59,6 +59,9 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     world.is.pulls.set("orders", refused);
   },
   pipeline_invalid: ({ is }) => is.finder = () => invalidPipelines(["orders"]),
+  // `stored/0e33c0539_edits` covers its finder.
+  edit_needed: ({ is }) =>
+    is.finder = () => [{ kind: "edit_needed", text: "The records wait" }],
   // The tests of standstills cover the finders of these two.
   restore_loss: ({ is }) =>
     is.finder = () => [{ kind: "restore_loss", text: "It is lost" }],

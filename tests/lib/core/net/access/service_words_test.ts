@@ -41,6 +41,7 @@ const kindsWithHiddenDetail = [
   "dead_letters_full",
   "deletion_unfinished",
   "disk_slow",
+  "edit_needed",
   "file_refused",
   "http_unbounded",
   "lag_unknown",
