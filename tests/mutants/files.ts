@@ -2,6 +2,22 @@
 import type { Mutant } from "./mutant.ts";
 
 export const fileMutants: readonly Mutant[] = [{
+  name: "files: a compaction of a Delta table repeats its rows",
+  edits: [{
+    file: "lib/connectors/shared/files/delta_rewrites.ts",
+    from: "for (const path of added) origins.set(path, from);",
+    to: "",
+  }],
+  job: "lib/connectors/shared/files/delta_rewrites",
+}, {
+  name: "files: a delete in a Delta table passes unseen",
+  edits: [{
+    file: "lib/connectors/shared/files/delta_rewrites.ts",
+    from: "if (wasRead && at > passed) change = commit;",
+    to: "",
+  }],
+  job: "lib/connectors/shared/files/delta_rewrites",
+}, {
   name: "files: stored cells without types reach a function",
   edits: [{
     file: "lib/pipelines/plan/current_form.ts",

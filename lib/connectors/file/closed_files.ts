@@ -36,6 +36,11 @@ export class ClosedFiles {
     return this.#spans.text;
   }
 
+  /** False until the first comparison. Until then, `has` can take a new file for a read one. */
+  get isExact(): boolean {
+    return this.#spans.isExact;
+  }
+
   /** The identities of the files. */
   keys(): Iterable<string> {
     return this.#byId.keys();

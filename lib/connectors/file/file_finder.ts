@@ -17,10 +17,9 @@ import {
   spansOf,
 } from "./file_cursor.ts";
 import { type Recognizer, recognizer, withoutPath } from "./file_identity.ts";
-import { FileLake } from "./file_lake.ts";
+import { FileLake, type LakeListing } from "./file_lake.ts";
 import { openFilesMax } from "./limits.ts";
 import {
-  asKnown,
   failOn,
   filesAround,
   type FoundFile,
@@ -46,6 +45,7 @@ import {
   traceOf,
 } from "./rotation.ts";
 import { successors } from "./successors.ts";
+import { TableFiles } from "./table_files.ts";
 import { requireSameFile } from "./twins.ts";
 
 export class FileFinder implements Disposable {
@@ -116,7 +116,8 @@ export class FileFinder implements Disposable {
   /** `wasAway` is true if files can have grown and been cut since the last read. */
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
     const { follow, when_done } = this.#options, stage = this.#stage;
-    const listing = this.#scanned = await this.#listing();
+    const tables = new TableFiles(this, await this.#listing());
+    const listing = this.#scanned = yield* tables.choose();
     const { files } = listing;
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
@@ -132,6 +133,7 @@ export class FileFinder implements Disposable {
     const unnamed = [...files.values()].filter(({ id }) => !this.#isNamed(id));
     const warnings = await this.closed.compare(inTurns(unnamed));
     yield* reportWarnings(warnings, "files", stage);
+    await tables.closeCopies();
     let fresh = [
       ...this.#held.values().map(({ found }) => found),
       ...unnamed.filter((file) =>
@@ -188,7 +190,7 @@ export class FileFinder implements Disposable {
       if (this.#isNamed(id) || this.waiting.has(id) || this.#held.has(id)) {
         continue;
       }
-      if (this.closed.has(found)) continue;
+      if (this.closed.has(found) || this.lake.isLogged(found.path)) continue;
       if (this.open.size + this.#held.size >= openFilesMax) {
         throw new Error(`at most ${openFilesMax} files may be open`);
       }
@@ -400,10 +402,8 @@ export class FileFinder implements Disposable {
     return continued;
   }
 
-  async #listing(): Promise<Listing> {
-    const listing = await this.lake.listing();
-    this.lake.requireRows();
-    return asKnown(listing, this.#recognizer());
+  async #listing(): Promise<LakeListing> {
+    return await this.lake.readable(this.#recognizer.bind(this));
   }
 
   #recognizer(): Recognizer {

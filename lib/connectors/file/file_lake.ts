@@ -9,8 +9,21 @@ import { grantedPath } from "../shared/files/granted_path.ts";
 import { Lake, Leftovers } from "../shared/files/lake.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { readAt } from "./disk.ts";
-import { inTurns, type Listing, matchingFiles, slashed } from "./listing.ts";
+import type { Recognizer } from "./file_identity.ts";
+import {
+  asKnown,
+  type FoundFile,
+  inTurns,
+  type Listing,
+  matchingFiles,
+  slashed,
+} from "./listing.ts";
 import { baseFolder } from "./path_pattern.ts";
+
+export interface LakeListing extends Listing {
+  /** The matching files that their table has removed. */
+  readonly removed: readonly FoundFile[];
+}
 
 export class FileLake extends Lake {
   readonly #options: FileSourceOptions;
@@ -33,23 +46,36 @@ export class FileLake extends Lake {
   }
 
   /** The matching files, without the files that their table has removed. */
-  listing(countMax?: number): Promise<Listing> {
+  listing(countMax?: number): Promise<LakeListing> {
     const listing = this.#turn.then(() => this.#list(countMax));
     this.#turn = listing.catch(() => {});
     return listing;
   }
 
-  async #list(countMax: number | undefined): Promise<Listing> {
+  /** As `listing`, with the identities that the source knows. Throws if the files do not give the rows of their tables. */
+  async readable(recognizer: () => Recognizer): Promise<LakeListing> {
+    const listing = await this.listing();
+    this.requireRows();
+    const recognized = recognizer();
+    const removed = listing.removed.map((file) => recognized(file));
+    return { ...asKnown(listing, recognized), removed };
+  }
+
+  async #list(countMax: number | undefined): Promise<LakeListing> {
     await this.refresh((folder) => this.#logFiles(folder));
     const all = await matchingFiles(this.#options, this.#stage, countMax);
     if (this.adopt(all.leftovers)) return await this.#list(countMax);
-    const files = new Map(all.files);
-    for (const { id, path } of all.files.values()) {
-      if (!this.isRemoved(path)) this.see(path);
-      else if (files.delete(id)) all.leftovers.add(path);
+    const files = new Map(all.files), removed: FoundFile[] = [];
+    for (const file of all.files.values()) {
+      if (this.isRemoved(file.path)) removed.push(file);
+      else this.see(file.path);
+    }
+    for (const { id, path } of removed) {
+      files.delete(id);
+      all.leftovers.add(path);
     }
     this.report(all.leftovers);
-    return { ...all, files };
+    return { ...all, files, removed };
   }
 
   #tablesAbove(): Leftovers {

@@ -140,6 +140,10 @@ export class ObjectCursor {
     return this.#read.has(version) || version === this.#begun?.version;
   }
 
+  isBegun(object: ListedObject): boolean {
+    return versionOf(object) === this.#begun?.version;
+  }
+
   startOf(version: string): Position {
     return version === this.#begun?.version ? this.#begun : beginning;
   }

@@ -45,7 +45,9 @@ import {
   listing,
   logsIn,
 } from "./object_choice.ts";
-import { ObjectCursor, scopeOf, timeOf, versionOf } from "./object_cursor.ts";
+import { lostGap } from "./lost_gap.ts";
+import { ObjectCursor, scopeOf, versionOf } from "./object_cursor.ts";
+import { TableObjects } from "./table_objects.ts";
 import { SkippedSubfolders } from "./skipped_subfolders.ts";
 import { foundInBucket } from "./table_store.ts";
 
@@ -174,12 +176,14 @@ class ObjectReader implements Reader {
     while (!signal.aborted) {
       const before = cursor.position;
       const leftovers = new Leftovers();
-      const { objects, hasMatch, subfolders } = await unreadObjects(
+      const tables = new TableObjects(lake, cursor);
+      const { oldest, hasMatch, subfolders } = await unreadObjects(
         reading,
         leftovers,
+        tables,
       );
       if (appending) {
-        const files = objects
+        const files = oldest
           .map((it) => ({ name: it.key, version: versionOf(it) }));
         const wasRead = (version: string) => cursor.hasRowsOf(version);
         await requireNewNames(this.#stage, appending, files, wasRead);
@@ -193,11 +197,13 @@ class ObjectReader implements Reader {
       if (lake.adopt(leftovers) || !wasExact) continue;
       lake.report(leftovers);
       lake.requireRows();
-      if (until && objects.length < objectsListedMax) {
+      const isWhole = oldest.length < objectsListedMax;
+      const objects = yield* tables.choose(oldest);
+      if (until && isWhole) {
         subfolders.report(this.#stage.log);
       }
       if (until && !hasMatch) allowNoMatch(options);
-      if (objects.length < objectsListedMax) {
+      if (isWhole) {
         this.#stage.run?.input.expect(
           objects.reduce((sum, it) => sum + it.size, 0),
         );
@@ -228,13 +234,13 @@ class ObjectReader implements Reader {
       }
       this.#refusals = refusals;
       this.#fetchesAlone = false;
-      if (until && objects.length < objectsListedMax) {
+      if (until && isWhole) {
         const skipped = this.skipped();
         if (skipped) throw new ConveyorError(Code.FailedPrecondition, skipped);
         return yield { kind: "end" };
       }
       if (objects.length === refusals.size) yield { kind: "idle" };
-      if (objects.length < objectsListedMax) await pause(options.poll, signal);
+      if (isWhole) await pause(options.poll, signal);
     }
   }
 
@@ -259,9 +265,10 @@ class ObjectReader implements Reader {
 async function unreadObjects(
   { bucket, options, cursor, lake, signal }: Reading,
   leftovers: Leftovers,
+  tables: TableObjects,
 ): Promise<
   {
-    objects: readonly ListedObject[];
+    oldest: readonly ListedObject[];
     hasMatch: boolean;
     subfolders: SkippedSubfolders;
   }
@@ -280,30 +287,16 @@ async function unreadObjects(
       hasMatch ||= isWanted || object.size === 0 && isEmptyFile(object.key);
       if (isWanted) lake.see(object.key);
       else subfolders.see(object);
+      if (object.size === 0 || !selection.fits(object.key)) return false;
       // Stored spans can count leftovers too, so the cursor must see them.
-      return object.size > 0 && selection.fits(object.key) &&
-        cursor.see(object) && isWanted;
+      const isUnread = cursor.see(object);
+      tables.see(object, isUnread);
+      return isUnread && isWanted;
     });
     oldest = [...oldest, ...unread].sort((a, b) => a.modifiedMs - b.modifiedMs)
       .slice(0, objectsListedMax);
   }
-  return { objects: oldest, hasMatch, subfolders };
-}
-
-/** A cursor has no keys, so after a restart the object has only its time. */
-function lostGap(
-  { bucket, prefix, path = prefix }: S3SourceOptions,
-  version: string,
-  key?: string,
-): SourceEvent {
-  const object = key === undefined
-    ? `An object of ${
-      new Date(timeOf(version)).toJSON()
-    } in "${bucket}/${path}"`
-    : `The object ${JSON.stringify(key)}`;
-  const what =
-    `${object} was deleted or overwritten, and its end may be unread`;
-  return { kind: "gap", id: version, what };
+  return { oldest, hasMatch, subfolders };
 }
 
 async function* recordsOf(

@@ -49,7 +49,7 @@ export const fileSituations = {
     );
   },
 
-  /** A table of Delta Lake gives only the files of its log. A table of Hudi stops the source. */
+  /** A table of Delta Lake gives only the rows of its log, once, and waits at a delete. A table of Hudi stops the source. */
   async "table with a log"(trial, folder): Promise<void> {
     const commit = (version: number, ...actions: object[]) =>
       folder.put(
@@ -67,6 +67,24 @@ export const fileSituations = {
     await commit(2, { add: file(3) });
     await folder.put("last.jsonl", '{"n":4}\n');
     await assertNext(trial, [{ n: 3, c: "a b" }, { n: 4 }]);
+    await folder.put(
+      "delta/c=a%20b/4.parquet",
+      await parquetOf([{ n: 2 }, { n: 3 }]),
+    );
+    const moved = (n: number) => ({ ...file(n), dataChange: false });
+    await commit(3, { remove: moved(2) }, { remove: moved(3) }, {
+      add: moved(4),
+    });
+    await folder.put("delta/c=a%20b/5.parquet", await parquetOf([{ n: 5 }]));
+    await commit(4, { add: file(5) });
+    await assertNext(trial, [{ n: 5, c: "a b" }]);
+    await folder.put("delta/c=a%20b/6.parquet", await parquetOf([{ n: 3 }]));
+    await commit(5, { remove: file(4) }, { add: file(6) });
+    await trial.until(async () => !!await trial.gaps());
+    assertMatch((await trial.gaps())!.summary, /Commit 5 of the Delta table/);
+    assertEquals(trial.receiver.rows, []);
+    await trial.admin.acceptGaps(trial.id);
+    await assertNext(trial, [{ n: 3, c: "a b" }]);
     await folder.put("hudi/.hoodie/hoodie.properties", "a=b\n");
     await trial.router.process.line("is a table of Hudi");
   },

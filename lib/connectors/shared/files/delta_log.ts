@@ -10,6 +10,7 @@ import { readChunkBytes } from "../formats/limits.ts";
 import { RowList } from "../formats/row_list.ts";
 import { RowReader } from "../formats/row_reader.ts";
 import { readWholeFile } from "../formats/whole_file.ts";
+import type { Commit } from "./delta_rewrites.ts";
 import { deltaFilesMax } from "./limits.ts";
 
 export interface LogFile extends BinaryInput {
@@ -22,6 +23,7 @@ export type ListLog = (folder: string) => Promise<readonly LogFile[]>;
 
 interface FileAction {
   readonly path: string;
+  readonly dataChange?: boolean;
   readonly deletionVector?: unknown;
 }
 
@@ -38,6 +40,10 @@ export class DeltaLog {
   readonly #files = new Map<string, boolean>();
   /** The last file of the log that was read. */
   #last: LogFile | undefined;
+  /** The commits that the log has, also before its checkpoint. The newest is first. */
+  #commitFiles: readonly LogFile[] = [];
+  /** Those that the last walk has read, by name and time. */
+  #walked = new Map<string, Commit>();
   #fault: string | undefined;
   #mapsColumns = false;
 
@@ -57,11 +63,25 @@ export class DeltaLog {
     return !this.#fault && path.endsWith(".parquet") && !this.#files.has(path);
   }
 
+  /** Walks back from the newest commit, as far as the log has them without a hole. */
+  async *commits(): AsyncGenerator<Commit> {
+    const before = this.#walked, walked = this.#walked = new Map();
+    const files = this.#commitFiles;
+    for (const [at, file] of files.entries()) {
+      if (versionOf(file) !== versionOf(files[0]!) - at) return;
+      const name = `${file.name} ${file.modifiedMs}`;
+      const commit = before.get(name) ?? await commitIn(file);
+      walked.set(name, commit);
+      yield commit;
+    }
+  }
+
   /** Reads the new commits. Throws only Unavailable. */
   async refresh(list: ListLog): Promise<void> {
     try {
       const log = (await list(this.folder))
         .toSorted((a, b) => a.name < b.name ? -1 : 1);
+      this.#commitFiles = log.filter(isCommit).reverse();
       const last = this.#last;
       const isKnown = log.some(({ name, modifiedMs }) =>
         name === last?.name && modifiedMs === last.modifiedMs
@@ -102,6 +122,23 @@ export class DeltaLog {
   }
 }
 
+async function commitIn(file: LogFile): Promise<Commit> {
+  const added: string[] = [], removed: string[] = [];
+  let changesData = false;
+  for await (const { add, remove } of actionsIn(file)) {
+    const action = add ?? remove;
+    if (!action) continue;
+    (add ? added : removed).push(pathOf(action));
+    changesData ||= action.dataChange !== false;
+  }
+  const version = versionOf(file), { modifiedMs } = file;
+  return { version, modifiedMs, added, removed, changesData };
+}
+
+function isCommit({ name }: LogFile): boolean {
+  return /^\d{20}\.json$/.test(name);
+}
+
 function pathOf({ path }: FileAction): string {
   if (/^\/|^\w+:\//.test(path)) throw new Error("it has absolute paths");
   return decodeURIComponent(path);
@@ -132,7 +169,7 @@ function commitsAfter(
 ): readonly LogFile[] {
   const first = last ? versionOf(last) + 1 : 0;
   const commits = log.filter((each) =>
-    /^\d{20}\.json$/.test(each.name) && versionOf(each) >= first
+    isCommit(each) && versionOf(each) >= first
   );
   const gap = commits.findIndex((each, at) => versionOf(each) !== first + at);
   if (gap >= 0) throw new Error(`it lacks the commit ${first + gap}`);

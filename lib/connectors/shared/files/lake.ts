@@ -6,7 +6,14 @@ import { crc32 } from "node:zlib";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { advised, ofSource } from "../../../base/problem.ts";
+import type { ReadGap } from "../contract/contract.ts";
 import { DeltaLog, type ListLog } from "./delta_log.ts";
+import {
+  type Commit,
+  type Progress,
+  type Rewrites,
+  rewritesOf,
+} from "./delta_rewrites.ts";
 import {
   type FolderColumns,
   FolderTypes,
@@ -111,12 +118,47 @@ export class Lake {
   /** True if the log of a table says that this file is no part of it. */
   isRemoved(path: string): boolean {
     if (this.#tables.size === 0) return false;
+    return this.#logsOver(path)
+      .some(([root, log]) => log.lacks(path.slice(root.length)));
+  }
+
+  /** True for a data file in the folder of a table whose log the source reads. */
+  isLogged(path: string): boolean {
+    return this.#tables.size > 0 && path.endsWith(".parquet") &&
+      this.#logsOver(path).length > 0;
+  }
+
+  /** Compares the logs with the cursor. `found` has each logged file of a listing, also the removed ones. */
+  async rewrites(
+    found: ReadonlyMap<string, Progress>,
+  ): Promise<Rewrites & { readonly gaps: readonly ReadGap[] }> {
+    const copies = new Set<string>(), originals = new Set<string>();
+    const sent: string[] = [], gaps: ReadGap[] = [];
+    const byRoot = Map.groupBy(found, ([it]) => this.#logsOver(it).at(-1)![0]);
+    for (const [root, own] of byRoot) {
+      const log = this.#tables.get(root)!.log!;
+      const table = await rewritesOf({
+        files: new Map(own.map(([path, it]) => [path.slice(root.length), it])),
+        has: (path) => !log.lacks(path),
+        commits: log.commits(),
+      });
+      for (const path of table.copies) copies.add(root + path);
+      for (const path of table.originals) originals.add(root + path);
+      for (const path of table.sent) sent.push(root + path);
+      if (table.change) gaps.push(changeGap(root, table.change));
+    }
+    return { copies, originals, sent, gaps };
+  }
+
+  /** With the start of the paths of each table. The outermost is first. */
+  #logsOver(path: string): (readonly [root: string, log: DeltaLog])[] {
+    const logs: [string, DeltaLog][] = [];
     let end = 0;
     do {
-      const log = this.#tables.get(path.slice(0, end))?.log;
-      if (log?.lacks(path.slice(end))) return true;
+      const root = path.slice(0, end), log = this.#tables.get(root)?.log;
+      if (log) logs.push([root, log]);
     } while ((end = path.indexOf("/", end) + 1) > 0);
-    return false;
+    return logs;
   }
 
   /** Reads the logs. It comes before a listing, so that each file of a log is in that listing. */
@@ -199,6 +241,18 @@ export class Lake {
     const folders = isOff ? [] : path.split("/").slice(0, -1);
     return pairsOf(folders.slice(depthOf(folders.slice(0, this.#written))));
   }
+}
+
+function changeGap(root: string, { version, modifiedMs }: Commit): ReadGap {
+  return {
+    kind: "gap",
+    id: `delta ${crc32(root)} ${version} ${modifiedMs}`,
+    what: `Commit ${version} of the Delta table ${
+      quote(root || "./")
+    } deletes or changes rows that were read. The source sends no deletes, and would send the other rows of those files again`,
+    wayOut: "For an exact copy, load the table again into an empty target",
+    onGap: "stop",
+  };
 }
 
 /** The number of folders before the pairs at the end. */

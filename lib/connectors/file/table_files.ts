@@ -1,0 +1,81 @@
+/** Keeps a `file` source from reading rows that a Delta table has only moved to other files. */
+import type { ReadGap } from "../shared/contract/contract.ts";
+import type { Progress } from "../shared/files/delta_rewrites.ts";
+import { firstBookmark } from "./file_cursor.ts";
+import type { FileFinder } from "./file_finder.ts";
+import type { LakeListing } from "./file_lake.ts";
+import type { FoundFile, Listing } from "./listing.ts";
+
+type Known = Pick<
+  FileFinder,
+  "lake" | "open" | "parked" | "waiting" | "closed"
+>;
+
+/** The files of Delta tables in one listing. */
+export class TableFiles {
+  readonly #known: Known;
+  readonly #listing: Listing;
+  readonly #byPath: ReadonlyMap<string, FoundFile>;
+  #sent: readonly string[] = [];
+  /** True if the comparison of the closed files can show that more copies were sent. */
+  #isUnsure = false;
+
+  /** An open file counts even after a vacuum. */
+  constructor(known: Known, listing: LakeListing) {
+    const { lake, open } = known;
+    this.#known = known;
+    this.#listing = listing;
+    const all = lake.hasLogs
+      ? [
+        ...open.values().map(({ found }) => found),
+        ...listing.removed,
+        ...listing.files.values(),
+      ]
+      : [];
+    this.#byPath = new Map(
+      all.filter(({ path }) => lake.isLogged(path)).map((it) => [it.path, it]),
+    );
+  }
+
+  /** Yields the commits that change rows which were read, and returns the files to read. */
+  async *choose(): AsyncGenerator<ReadGap, Listing> {
+    const { copies, originals, sent, gaps } = await this.#rewrites();
+    yield* gaps;
+    const listing = this.#listing;
+    this.#sent = sent;
+    this.#isUnsure = originals.size > 0 && !this.#known.closed.isExact;
+    if (copies.size === 0) return listing;
+    const files = [
+      ...originals.values().map((path) => this.#byPath.get(path)!),
+      ...listing.files.values().filter(({ path }) => !copies.has(path)),
+    ];
+    const byId = new Map(files.map((file) => [file.id, file]));
+    return { ...listing, files: byId };
+  }
+
+  /** Counts each copy as read whose rows were sent. The closed files must have been compared before. */
+  async closeCopies(): Promise<void> {
+    const more = this.#isUnsure ? (await this.#rewrites()).sent : [];
+    for (const path of new Set([...this.#sent, ...more])) {
+      const file = this.#byPath.get(path);
+      if (!file) continue;
+      const { id, modifiedMs, size } = file;
+      this.#known.closed.add({ ...firstBookmark(id), modifiedMs }, size);
+    }
+  }
+
+  #rewrites(): ReturnType<Known["lake"]["rewrites"]> {
+    const found = this.#byPath.entries()
+      .map(([path, file]) => [path, this.#progressOf(file)] as const);
+    return this.#known.lake.rewrites(new Map(found));
+  }
+
+  #progressOf(file: FoundFile): Progress {
+    const { open, parked, waiting, closed } = this.#known, { id } = file;
+    const bookmark = open.get(id)?.bookmark ?? parked.get(id);
+    if (bookmark) return bookmark.isOwed ? "begun" : "read";
+    if (waiting.has(id)) return "begun";
+    if (!closed.has(file)) return "unread";
+    return closed.isExact ? "read" : "begun";
+  }
+}

@@ -1,0 +1,46 @@
+/** Keeps an `s3` source from reading rows that a Delta table has only moved to other objects. */
+import type { SourceEvent } from "../shared/contract/contract.ts";
+import type { Progress } from "../shared/files/delta_rewrites.ts";
+import type { Lake } from "../shared/files/lake.ts";
+import type { ListedObject } from "./bucket.ts";
+import type { ObjectCursor } from "./object_cursor.ts";
+
+/** The objects of Delta tables in one listing. */
+export class TableObjects {
+  readonly #lake: Lake;
+  readonly #cursor: ObjectCursor;
+  readonly #objects = new Map<string, ListedObject>();
+  readonly #progress = new Map<string, Progress>();
+
+  constructor(lake: Lake, cursor: ObjectCursor) {
+    this.#lake = lake;
+    this.#cursor = cursor;
+  }
+
+  /** Takes a matching object, also one that its table has removed. */
+  see(object: ListedObject, isUnread: boolean): void {
+    if (!this.#lake.isLogged(object.key)) return;
+    const rest = this.#cursor.isBegun(object) ? "begun" : "unread";
+    this.#objects.set(object.key, object);
+    this.#progress.set(object.key, isUnread ? rest : "read");
+  }
+
+  /** Yields the commits that change rows which were read, and returns the objects to read in place of `unread`. */
+  async *choose(
+    unread: readonly ListedObject[],
+  ): AsyncGenerator<SourceEvent, readonly ListedObject[]> {
+    const cursor = this.#cursor, progress = this.#progress;
+    const { copies, originals, sent, gaps } = await this.#lake.rewrites(
+      progress,
+    );
+    yield* gaps;
+    const listed = (keys: readonly string[]) =>
+      keys.flatMap((key) => this.#objects.get(key) ?? []);
+    for (const object of listed(sent)) cursor.markRead(object);
+    if (sent.length > 0) yield { kind: "progress", cursor: cursor.position };
+    return [
+      ...listed([...originals].filter((key) => progress.get(key) !== "read")),
+      ...unread.filter(({ key }) => !copies.has(key)),
+    ];
+  }
+}

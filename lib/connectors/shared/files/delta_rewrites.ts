@@ -1,0 +1,112 @@
+/**
+ * Decides what the commits that replace files of a Delta table mean for a source. It stores nothing, because the
+ * cursor says which files were read, and replaced files stay in the folder until a vacuum.
+ *
+ *   commit                      read before   result
+ *   compacts a and b into c     nothing       c is read
+ *   compacts a and b into c     a and b       c counts as read
+ *   compacts a and b into c     a             b is read in place of c. At the next listing, c counts as read
+ *   deletes rows: a becomes c   a             a gap, because the sinks have those rows
+ */
+
+/** What the cursor says about a file. */
+export type Progress = "unread" | "begun" | "read";
+
+export interface Commit {
+  readonly version: number;
+  readonly modifiedMs: number;
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  /** False if it only moves rows to other files. */
+  readonly changesData: boolean;
+}
+
+export interface Rewrites {
+  /** Files of the table whose rows come from other files. The source must not read them. */
+  readonly copies: Set<string>;
+  /** The copies whose rows have all been sent. The cursor must count them as read. */
+  readonly sent: string[];
+  /** Replaced files that stand for the other copies. The source treats them as files of the table. */
+  readonly originals: Set<string>;
+}
+
+export interface Table {
+  /** The files that the source has found, also the replaced ones. */
+  readonly files: ReadonlyMap<string, Progress>;
+  readonly has: (path: string) => boolean;
+  /** The newest first. */
+  readonly commits: AsyncIterable<Commit>;
+}
+
+type Replacement = Pick<Commit, "added" | "removed">;
+
+/** `change` is the last commit that has deleted or changed rows which were read. */
+export async function rewritesOf(
+  table: Table,
+): Promise<Rewrites & { readonly change: Commit | undefined }> {
+  const { files } = table, isKnown = knownIn(files);
+  const commits = await openCommits(table);
+  /** For each copy, the files that it comes from. They are no copies. */
+  const origins = new Map<string, readonly string[]>();
+  const originsOf = (path: string) => origins.get(path) ?? [path];
+  const passed = commits.findLastIndex(({ added }) => added.some(isKnown));
+  let change: Commit | undefined;
+  for (const [at, commit] of commits.entries()) {
+    if (commit.changesData) {
+      const wasRead = commit.removed.flatMap(originsOf).some(isKnown);
+      if (wasRead && at > passed) change = commit;
+      continue;
+    }
+    for (const { added, removed } of byFolder(commit)) {
+      const from = [...new Set(removed.flatMap(originsOf))];
+      if (added.some(isKnown) || !from.some(isKnown)) continue;
+      // A file that a vacuum has deleted can be unread, so its copy must be read.
+      if (!from.every((path) => files.has(path))) continue;
+      for (const path of added) origins.set(path, from);
+    }
+  }
+  const copies = new Set(origins.keys().filter(table.has));
+  const sent: string[] = [], originals = new Set<string>();
+  for (const [from, paths] of Map.groupBy(copies, originsOf)) {
+    if (from.every((path) => files.get(path) === "read")) sent.push(...paths);
+    else for (const path of from) originals.add(path);
+  }
+  return { copies, sent, originals, change };
+}
+
+/** The commits since the last one that the source has begun, and since those of all unread files. The oldest is first. */
+async function openCommits({ files, has, commits }: Table): Promise<Commit[]> {
+  const isKnown = knownIn(files), open: Commit[] = [];
+  if (!files.keys().some(isKnown)) return open;
+  const sought = new Set(files.keys().filter((it) => has(it) && !isKnown(it)));
+  let hasBegun = false;
+  for await (const commit of commits) {
+    open.push(commit);
+    hasBegun ||= commit.added.some(isKnown);
+    const isSought = commit.added.filter((it) => sought.delete(it)).length > 0;
+    if (isSought || !hasBegun) {
+      const from = commit.changesData && hasBegun ? [] : commit.removed;
+      for (const path of from) if (!isKnown(path)) sought.add(path);
+    }
+    if (hasBegun && sought.size === 0) break;
+  }
+  return open.reverse();
+}
+
+function knownIn(files: Table["files"]): (path: string) => boolean {
+  return (path) => (files.get(path) ?? "unread") !== "unread";
+}
+
+/** Rows stay in their partition, and a source can read only some. If the folders change, they are no partitions. */
+function byFolder(commit: Commit): readonly Replacement[] {
+  const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1);
+  const added = Map.groupBy(commit.added, folderOf);
+  const removed = Map.groupBy(commit.removed, folderOf);
+  if (new Set(added.keys()).symmetricDifference(removed).size > 0) {
+    return [commit];
+  }
+  return Array.from(added, ([folder, paths]) => ({
+    added: paths,
+    removed: removed.get(folder)!,
+  }));
+}
