@@ -200,6 +200,13 @@ export const tableMutants: readonly Mutant[] = [
     "",
   ),
   mutant(
+    "a narrow column makes dead letters of changes",
+    changes,
+    "connectors/shared/sql/rows.ts",
+    "this.areChanges ?",
+    "false ?",
+  ),
+  mutant(
     "a new column makes dead letters",
     changes,
     "connectors/shared/sink/unknown_fields.ts",

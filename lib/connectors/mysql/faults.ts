@@ -82,6 +82,13 @@ export function isOfRow({ errno, sqlState }: ServerError): boolean {
     errno === signal && sqlState === generalState;
 }
 
+/** For an error of a row: true if the type of a column or its NOT NULL is the reason. */
+export function isOfColumn({ errno, sqlState }: ServerError): boolean {
+  // 1690 is the sink's own sign for a second unique key.
+  return sqlState.startsWith("22") && ![1690, signal].includes(errno) ||
+    [1048, 1265, 1364, 1366].includes(errno);
+}
+
 export function serverOf({ url }: ServerOptions): string {
   return `MySQL at ${addressOf(loginPlanOf(url))}`;
 }

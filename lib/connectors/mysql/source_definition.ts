@@ -64,7 +64,7 @@ export const mysqlSource: Spec<SourceOptions> = {
       startsAtEnd: !options.existing_rows,
     },
     gives: "data",
-    readsDatabase: true,
+    readsDatabase: "changes",
     feedsMirror: options.existing_rows,
     startsAtFirstRead: true,
     readsPart: "reads changes, and not all rows",

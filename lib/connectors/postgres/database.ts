@@ -9,7 +9,8 @@ import { clientOf, disconnect } from "./login/client.ts";
 import { type Login, nodeTransport, type Transport } from "./login/greeting.ts";
 import { addressOf, loginPlanOf } from "./login/login_plan.ts";
 import { unknownFault } from "../shared/sink/unknown_fault.ts";
-import { isOfValues, isRaised } from "./value_errors.ts";
+import { valueRefusal } from "../shared/sql/narrow_columns.ts";
+import { isOfColumn, isOfValues, isRaised } from "./value_errors.ts";
 
 export { disconnect };
 
@@ -175,9 +176,9 @@ export async function rowFault(
     maybeOfValue.test(error.code) &&
       await convert().then(() => false, ({ code }) => code === error.code);
   return isOfRow
-    ? new ConveyorError(
-      Code.InvalidArgument,
+    ? valueRefusal(
       `PostgreSQL refused the row: ${wordsOf(error)}`,
+      isOfColumn(error),
     )
     : undefined;
 }

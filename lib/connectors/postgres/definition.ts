@@ -297,7 +297,7 @@ export const postgresSource: Spec<SourceOptions> = {
         },
         gives: "data",
         readsPart: 'reads changes, and not all rows. Give it a "query"',
-        readsDatabase: true,
+        readsDatabase: "changes",
         feedsMirror: options.existing_rows,
         sendsBlocks: options.existing_rows,
         cannotGoBack: options.existing_rows

@@ -32,6 +32,11 @@ export function isOfValues(error: postgres.PostgresError): boolean {
     code === syntaxError && textSearchFiles.test(file);
 }
 
+/** For an error of values: true if the type of a column or its NOT NULL is the reason. */
+export function isOfColumn(error: postgres.PostgresError): boolean {
+  return /^(22|23502)/.test(error.code) && !isRaised(error);
+}
+
 /** True for a RAISE of PL/pgSQL. */
 export function isRaised({ routine }: postgres.PostgresError): boolean {
   return routine === "exec_stmt_raise";

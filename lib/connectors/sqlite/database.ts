@@ -15,6 +15,7 @@ import { processPermits } from "../../base/permissions.ts";
 import { openDatabaseFile } from "../../base/database_file.ts";
 import { grantedPath, type PathLimits } from "../shared/files/granted_path.ts";
 import { requireDistinct } from "../shared/sql/lookup_options.ts";
+import { valueRefusal } from "../shared/sql/narrow_columns.ts";
 import { floatText } from "../shared/sql/spelling.ts";
 import { sqliteLockPollMs, sqliteLockWaitMs } from "./limits.ts";
 
@@ -30,6 +31,8 @@ export type Access = "read" | "write" | "create";
 const failedExpression = 1;
 /** A value is too large, breaks a constraint, or is no integer for the row id. */
 const ofRow = [18, 19, 20];
+/** The extended codes for the row id, for NOT NULL, and for a type of a strict table. */
+const ofColumn = [20, 1299, 3091];
 
 /** In `rebuild`, this SQL function is `floatText`. */
 export const numberTextFunction = "conveyor_number_text";
@@ -356,9 +359,9 @@ export function rowFault(error: unknown): ConveyorError | undefined {
 }
 
 function rowRefusal(error: unknown): ConveyorError {
-  return new ConveyorError(
-    Code.InvalidArgument,
+  return valueRefusal(
     `SQLite refused the row: ${messageOf(error)}`,
+    ofColumn.includes(Object(error).errcode),
   );
 }
 

@@ -10,7 +10,7 @@ export function feedersOf(plan: Plan, sinkId: string): Feeders {
   const hasSenders = sources.length === 0 ||
     sources.some(({ config, facts }) => !config.connector || facts.listens);
   if (hasSenders) return "senders";
-  return sources.every(({ facts }) => facts.readsDatabase)
-    ? "databases"
-    : "others";
+  const reads = sources.map(({ facts }) => facts.readsDatabase);
+  if (reads.includes(undefined)) return "others";
+  return reads.includes("changes") ? "changes" : "databases";
 }

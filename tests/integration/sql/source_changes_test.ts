@@ -139,6 +139,32 @@ async function checkSink(db: Database, t: Deno.TestContext): Promise<void> {
     assertEquals(await rows("users"), ["A 2 kept", "x 5 newer", "y 2 null"]);
   });
 
+  await t.step("no change passes one that its columns refuse", async () => {
+    const strict = db.connector === "sqlite" ? "strict" : "";
+    await db.run(
+      `create table stock (id int primary key, n int check (n <> 7), gone int not null) ${strict}`,
+    );
+    await using hooks = await open("stock", {}, "senders");
+    await using sink = await open("stock", {}, "changes");
+    const later = '{"id":1,"n":25,"gone":0}';
+    const wider = '{"id":1,"n":"many","gone":0}';
+    for (const refused of ['{"id":1,"n":10}', wider]) {
+      await assertWaits(
+        sink.write([refused, later]),
+        Code.Aborted,
+        "Later changes wait",
+      );
+      assertMatch((await hooks.write([refused])).join(), /refused|must be/);
+    }
+    assertEquals(await rows("stock"), []);
+    const [bad, good] = await sink.write(['{"id":2,"n":7,"gone":0}', later]);
+    assertMatch(`${bad} ${good}`, /refused the row.* ok$/s);
+    await db.run("drop table stock");
+    await db.run("create table stock (id int primary key, n text, gone int)");
+    assertEquals(await sink.write([wider, '{"id":2,"n":10}']), ["ok", "ok"]);
+    assertEquals(await rows("stock"), ["1 many 0", "2 10 null"]);
+  });
+
   await t.step("no record passes a key that cannot change", async () => {
     await using sink = await open("users");
     const later = '{"mail":"b","v":3}';

@@ -2,7 +2,8 @@
  * Writes the JSON of a value as SQL for its column. Even in strict mode the server guesses and cuts some
  * values, so these are refused here.
  */
-import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { quote } from "../../../base/errors.ts";
+import { valueRefusal } from "../../shared/sql/narrow_columns.ts";
 import { utcMinute } from "../../shared/sql/times.ts";
 
 export type Literal = (json: string) => string;
@@ -21,11 +22,11 @@ export function literalFor(name: string, type: string): Literal {
     (json) => {
       const sql = convert(textOf(json));
       if (sql) return sql;
-      throw new ConveyorError(
-        Code.InvalidArgument,
+      throw valueRefusal(
         `The value for column ${quote(name)} (${type}) must be ${rule}, found ${
           json.slice(0, 40)
         }`,
+        true,
       );
     };
   if (/^(tiny|small|medium|big)?int$|^bit$/.test(base!)) {

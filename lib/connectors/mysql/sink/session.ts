@@ -1,11 +1,13 @@
 /** Writes each batch in one transaction. If the server refuses a row, the batch goes in halves until that row fails alone. */
 import { systemClock } from "../../../base/clock.ts";
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { hasCode } from "../../../base/errors.ts";
 import type { BatchView } from "../../../core/records/batch_view.ts";
 import type { SessionCall } from "../../shared/connection/session_writer.ts";
 import type { StageContext } from "../../shared/contract/contract.ts";
+import { unknownFault } from "../../shared/sink/unknown_fault.ts";
 import type { FieldWarnings } from "../../shared/sql/field_warnings.ts";
 import { inHalves } from "../../shared/sql/halves.ts";
+import { valueRefusal } from "../../shared/sql/narrow_columns.ts";
 import type { Rows } from "../../shared/sql/rows.ts";
 import type {
   CommitCall,
@@ -15,6 +17,7 @@ import { TableChanged, TableKeeper } from "../../shared/sql/table_keeper.ts";
 import type { Connection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import {
+  isOfColumn,
   isOfRow,
   isServerError,
   isTemporary,
@@ -70,8 +73,9 @@ export class TableSession {
     try {
       await this.#commit(rows, rows.accepted, call);
     } catch (error) {
+      // A record that blocks at the known table may fit the present one.
       if (
-        error instanceof TableChanged ||
+        error instanceof TableChanged || hasCode(error, unknownFault) ||
         isServerError(error) && !isTemporary(error)
       ) return false;
       throw error;
@@ -97,9 +101,9 @@ export class TableSession {
         const reason = error.errno === 1690 && error.message.includes("exp(if(")
           ? "another row has the same value in a second unique key"
           : wordsOf(error);
-        const refusal = new ConveyorError(
-          Code.InvalidArgument,
+        const refusal = valueRefusal(
           `MySQL refused the row: ${reason}`,
+          isOfColumn(error),
         );
         return call.refuse(indexes[0]!, rows.passable(indexes[0]!, refusal));
       }

@@ -70,8 +70,11 @@ export interface AppendingSink {
   readonly isEmpty: boolean;
 }
 
-/** The sources whose records reach a sink. Senders are webhooks and services, which can each send other fields. */
-export type Feeders = "databases" | "senders" | "others";
+/**
+ * The sources whose records reach a sink. Senders are webhooks and services, which can each send other fields.
+ * With "changes", all are databases, and one or more send their changes.
+ */
+export type Feeders = "changes" | "databases" | "senders" | "others";
 
 /** The names that go into the idempotency keys at a sink. */
 export interface KeyOrigins {
@@ -97,8 +100,8 @@ export interface Uses {
 
 interface SourceFacts {
   readonly reads?: ReadLocation;
-  /** True if it reads the rows or the changes of a database. */
-  readonly readsDatabase?: boolean;
+  /** What it reads of a database. */
+  readonly readsDatabase?: "rows" | "changes";
   /** Set if it goes on from a cursor. */
   readonly input?: Input | undefined;
   /** The address on which it receives records. */

@@ -75,7 +75,7 @@ export async function lackedColumn(
   if (lacks.length === 0) return undefined;
   const kind = await feeders?.() ?? "senders";
   if (kind === "senders") return undefined;
-  let lack = lacks.find(({ i }) => kind === "databases" || batch.hasCells(i));
+  let lack = lacks.find(({ i }) => kind !== "others" || batch.hasCells(i));
   if (!lack && types) {
     const { atSource } = await types.load();
     lack = lacks.find(({ error }) => announces(atSource, error.field));

@@ -9,6 +9,7 @@ import { folderFieldRefusal } from "../sink/folder_fields.ts";
 import { unknownFieldRefusal } from "../sink/unknown_fields.ts";
 import { requireShown, reshapedRemoval } from "../sink/removals.ts";
 import { createdColumnsMax } from "./limits.ts";
+import { valueRefusal } from "./narrow_columns.ts";
 import type { TableOptions } from "./options.ts";
 import type { Column, Table } from "./table.ts";
 
@@ -109,22 +110,24 @@ export function misfitRefusal(
   wanted: string,
   reason: string,
 ): Error {
-  return refusal(
+  return valueRefusal(
     `The value for column ${
       quote(name)
     } (${type}) needs the type ${wanted}, but the sink cannot change the column: ${
       reason.replace(/\.$/, "")
     }. Remove that obstacle, and send the record again`,
+    true,
   );
 }
 
 export function textRefusal({ name, type }: Column): Error {
-  return refusal(
+  return valueRefusal(
     `The value for column ${
       quote(name)
     } (${type}) would turn the column into text. Correct the value, or set ${
       optionText("sink", "keep_types", false)
     }`,
+    true,
   );
 }
 

@@ -23,6 +23,7 @@ import { FlatFields, unavailable } from "./flat_fields.ts";
 import { bytesWarning, documentWarning } from "./text_warnings.ts";
 import { jsonNullsName } from "./json_nulls.ts";
 import { type Member, payloadOf, placeStrays } from "./members.ts";
+import { refusedChange } from "./narrow_columns.ts";
 import { noteOldKey } from "./row_moves.ts";
 import {
   emptyRefusal,
@@ -60,6 +61,8 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   readonly rounded: Map<Column, number> = new Map();
   /** The columns that get an empty text for a cell that means NULL. */
   readonly keptEmpty: Set<Column> = new Set();
+  /** True if the records are changes of a database, which replace the table's rows. */
+  areChanges = false;
   readonly #batch: BatchView;
   readonly #parts = new JsonParts();
   readonly #payload: Member;
@@ -104,9 +107,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
 
   /** The error to throw if later records must not pass this refused record. */
   blockFor(i: number, refusal: Error): Error | undefined {
-    return this.table.onConflict === "update"
-      ? refusedUpdate(this.#batch, i, refusal)
-      : undefined;
+    if (this.table.onConflict !== "update") return undefined;
+    return refusedUpdate(this.#batch, i, refusal) ??
+      (this.areChanges ? refusedChange(refusal) : undefined);
   }
 
   /** Returns the server's refusal of a record, or throws `blockFor` it. */

@@ -1,5 +1,5 @@
 /** Lets all tables of a stage share its connections, so it has no more of them than a stage with one table. */
-import type { Code } from "../../../base/errors.ts";
+import { type Code, hasCode } from "../../../base/errors.ts";
 import type { Connections } from "../connection/pool.ts";
 import {
   type Session,
@@ -8,6 +8,7 @@ import {
 } from "../connection/session_writer.ts";
 import type { StageContext, Writer } from "../contract/contract.ts";
 import type { TargetDriver } from "../placeholders/target_writer.ts";
+import { unknownFault } from "../sink/unknown_fault.ts";
 import { failureAt } from "../sink/write_encoded.ts";
 import { FieldWarnings } from "./field_warnings.ts";
 import type { Rows } from "./rows.ts";
@@ -101,7 +102,8 @@ export function sharedConnections<
         await transaction!.commit(connection, all, { ...loan, checkLease });
       } catch (error) {
         if (
-          error instanceof TableChanged || transaction!.isRefusal(error)
+          error instanceof TableChanged || transaction!.isRefusal(error) ||
+          hasCode(error, unknownFault)
         ) return;
         throw error;
       }

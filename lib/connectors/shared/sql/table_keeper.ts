@@ -15,6 +15,7 @@ import { aliasesOf, canName, newColumnName } from "./column_names.ts";
 import { ColumnValues, ruleFor } from "./column_types.ts";
 import { type CopiedTable, withDeclared } from "./definitions/copied_table.ts";
 import { castDocuments, castJsonTexts } from "./json_texts.ts";
+import { followsChanges } from "./narrow_columns.ts";
 import {
   draftOf,
   firstNames,
@@ -75,6 +76,8 @@ export class TableKeeper<C extends StoredColumn> {
   readonly #binaries: BinaryValues;
   /** The table as the check or the last batch found it, and the announced type of the payloads at that time. */
   #table: Table<C> | undefined;
+  /** An edit can change it, so `write` asks again. */
+  #followsChanges: boolean | undefined;
   #atSource = unknownType;
   #rules: ReadonlyMap<string, TypeRule> = new Map();
   /** The columns without values whose type cannot be changed. They stay text. */
@@ -145,6 +148,7 @@ export class TableKeeper<C extends StoredColumn> {
     call: Pick<SessionCall, "refuse">,
     commit: (rows: Rows<C>, indexes: readonly number[]) => Promise<void>,
   ): Promise<Rows<C> | undefined> {
+    this.#followsChanges = undefined;
     for (let from = 0, round = 0; round <= tableChangesMax;) {
       const table = this.hasRows && this.#table;
       const stop = table &&
@@ -220,6 +224,8 @@ export class TableKeeper<C extends StoredColumn> {
   /** Only a snapshot gets all casts, because the tables of other pipelines have values that were stored without them. */
   async #convert(rows: Rows): Promise<void> {
     this.hasRows = true;
+    this.#followsChanges ??= await followsChanges(this.#options, this.#stage);
+    rows.areChanges = this.#followsChanges;
     await this.#binaries.convert(rows);
     if (this.#store.lacksZeroBytes) {
       handleZeroBytes(rows, !!this.#options.remove_zero_bytes);

@@ -7,17 +7,19 @@ Deno.test("a sink learns whether only databases feed it, or any sender", () => {
     query: 'connector: { sqlite: { path: a.db, query: "select 1" } }',
     file: "connector: { file: { path: in.csv } }",
     hook: 'connector: { http: { listen: "127.0.0.1:8080" } }',
+    log: "connector: { postgres: { url: postgres://db/shop, tables: [t] } }",
+    copy: "connector: { sqlite: { path: b.db, table: copy } }",
     one: "connector: { sqlite: { path: b.db, table: one } }",
     two: "connector: { sqlite: { path: b.db, table: two } }",
     all: "connector: { sqlite: { path: b.db, table: three } }",
   };
   const edges =
-    "query -> one, query -> two, file -> two, query -> all, hook -> all";
+    "query -> one, query -> two, file -> two, query -> all, hook -> all, log -> copy";
   for (const more of ["", buffer]) {
     const plan = planFrom(stages, edges, more);
     assertEquals(
-      ["one", "two", "all", "unknown"].map((id) => feedersOf(plan, id)),
-      ["databases", "others", "senders", "senders"],
+      ["copy", "one", "two", "all", "unknown"].map((id) => feedersOf(plan, id)),
+      ["changes", "databases", "others", "senders", "senders"],
     );
   }
 });

@@ -216,7 +216,7 @@ export function queryFacts(
   if (snapshot) {
     return {
       gives: "data",
-      readsDatabase: true,
+      readsDatabase: "rows",
       describes: "tables",
       ...sendsBlocks && { sendsBlocks },
     };
@@ -225,7 +225,7 @@ export function queryFacts(
   const describes = cursor ? undefined : "result";
   return {
     gives: "data",
-    readsDatabase: true,
+    readsDatabase: "rows",
     sendsRowsAgain,
     ...cursor && !key?.includes(cursor) && { sendsUpdates: true },
     isScheduled: sendsRowsAgain,
