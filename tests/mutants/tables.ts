@@ -74,6 +74,13 @@ export const tableMutants: readonly Mutant[] = [
     "if (true)",
   ),
   mutant(
+    "a rotated log counts as a second export",
+    "integration/pack/any_system",
+    "connectors/file/second_reads.ts",
+    " && !isRotated(earlier, id)",
+    "",
+  ),
+  mutant(
     "an overwritten file is added twice",
     nights,
     "connectors/file/second_reads.ts",

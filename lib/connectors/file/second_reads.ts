@@ -9,6 +9,7 @@ import {
 import type { FileSettings } from "./definition.ts";
 import { bookmarksOf } from "./file_cursor.ts";
 import type { FoundFile } from "./listing.ts";
+import { stemOf } from "./path_pattern.ts";
 
 /** Throws FailedPrecondition if totals could count these lines twice, or if a run could add them twice. */
 export function reportSecondRead(
@@ -33,11 +34,14 @@ export function reportSecondRead(
 interface Scan {
   readonly matching: ReadonlyMap<string, FoundFile>;
   /** The files with a bookmark, which continue an earlier file. */
-  readonly open: ReadonlyMap<string, unknown>;
+  readonly open: ReadonlyMap<string, { readonly found: FoundFile }>;
   readonly parked: ReadonlyMap<string, unknown>;
 }
 
-/** Throws FailedPrecondition if another file has taken the path of one that a run has read up to `cursor`. */
+/**
+ * Throws FailedPrecondition if another file has taken the path of one that a run has read up to `cursor`.
+ * A log is an exception: its earlier file is still there, with the name of a rotation.
+ */
 export async function requireNoneReplaced(
   { appending }: FileSettings,
   stage: StageContext,
@@ -49,8 +53,12 @@ export async function requireNoneReplaced(
   const files = [...matching.values()]
     .sort((a, b) => a.modifiedMs - b.modifiedMs)
     .map(({ path, id }) => ({ name: path, version: id }));
+  const isRotated = (earlier: string, id: string): boolean => {
+    const file = open.get(earlier)?.found;
+    return !!file && stemOf(file.real) === matching.get(id)!.real;
+  };
   const wasRead = (earlier: string, id: string): boolean =>
     !!bookmarks.get(earlier)?.byte && !matching.has(earlier) &&
-    !open.has(id) && !parked.has(id);
+    !open.has(id) && !parked.has(id) && !isRotated(earlier, id);
   await requireNewNames(stage, appending, files, wasRead);
 }
