@@ -1,6 +1,6 @@
 /**
  * Hands the trail of a read to the next read of its partition, on any router. It is a checkpoint beside the cursor,
- * which a read can ignore at the price of repeats. It counts for one read only, and not after a reset.
+ * which a read can ignore at the price of repeats. It counts for one read only, and not after a reset or a deletion.
  */
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
@@ -14,10 +14,12 @@ import type { Assignment } from "./stored_assignment.ts";
 /** Time for the cluster to store a trail. Then its records come again. */
 const trailWriteMs = 3_000;
 const trailCheckpointId = "conveyor/passed";
+/** Follows the id of a pipeline in the key of a trail. */
+const trailEnding = /\/[^/]*\/\d+\/passed\/$/;
 
 /** Names the stored cursor of a partition. */
 export interface CursorMark {
-  /** Changes with each reset. */
+  /** Changes with each reset, and with the deletion of the pipeline. */
   readonly reset: string;
   /** Changes with each read that sends a record. */
   readonly read: string;
@@ -95,17 +97,8 @@ export class StoredTrail {
   }
 
   #write(data: Uint8Array): void {
-    const { replicated } = this.#parts;
-    const saveCheckpoint = {
-      serviceId: this.#key,
-      checkpointId: trailCheckpointId,
-      data,
-    };
-    const action = "store the records that have passed a waiting one";
-    const save = (signal: AbortSignal) =>
-      replicated.change(action, { saveCheckpoint }, signal);
     this.#writes = this.#writes
-      .then(() => withTimeout(replicated.timeoutMs(trailWriteMs), save))
+      .then(() => saveTrail(this.#parts.replicated, this.#key, data))
       .then(() => {}, (error) => {
         if (data.length === 0) return;
         log.warn("Records behind a waiting one will be repeated", {
@@ -114,6 +107,35 @@ export class StoredTrail {
         });
       });
   }
+}
+
+/** Frees the bytes of a deleted pipeline's trails. They stopped counting with the deletion itself. Never rejects. */
+export async function removeTrails(
+  replicated: ReplicatedState,
+  pipelineId: string,
+): Promise<void> {
+  const trails = replicated.state.checkpoints.under(`${pipelineId}/`)
+    .filter(({ serviceId, data }) =>
+      data.length > 0 && serviceId.replace(trailEnding, "") === pipelineId
+    );
+  await Promise.allSettled(
+    trails.map(({ serviceId }) =>
+      saveTrail(replicated, serviceId, new Uint8Array(0))
+    ),
+  );
+}
+
+function saveTrail(
+  replicated: ReplicatedState,
+  serviceId: string,
+  data: Uint8Array,
+): Promise<unknown> {
+  const saveCheckpoint = { serviceId, checkpointId: trailCheckpointId, data };
+  const action = "store the records that have passed a waiting one";
+  return withTimeout(
+    replicated.timeoutMs(trailWriteMs),
+    (signal) => replicated.change(action, { saveCheckpoint }, signal),
+  );
 }
 
 function textOf({ reset, read }: CursorMark): string {

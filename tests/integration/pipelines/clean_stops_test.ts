@@ -26,6 +26,20 @@ Deno.test("a clean restart beside waiting records", async (t) => {
   const file = await shop("file"), buffer = await shop("buffer");
   const rewritten = await shop("rewritten"), reset = await shop("reset");
   const split = await shop("split"), blocked = await shop("blocked");
+  const deleted = await shop("deleted");
+  await deleted.apply(deleted.file());
+  const shared = await shop("shared");
+  await shared.apply(shared.file());
+  shared.mail.blockedBy = -1;
+  await router.apply(`
+id: second
+enabled: true
+stages:
+  - { id: in, source: shared/in }
+  - { id: minus, function: "export default (r) => ({ json: { n: -r.json.n } })" }
+  - { id: mail, sink: { url: "${shared.mail.url}" } }
+edges: [in -> minus -> mail]
+`);
   await file.apply(file.file());
   await buffer.apply(buffer.file(), { buffer: "disk" });
   await rewritten.apply(rewritten.file());
@@ -40,16 +54,18 @@ Deno.test("a clean restart beside waiting records", async (t) => {
     id: "split",
     function: halves,
   }]);
-  for (const each of [file, buffer, rewritten, reset, split]) {
+  for (const each of [file, buffer, rewritten, reset, split, deleted]) {
     each.put(each === reset ? 299 : 300);
     await each.mail.gets(each === split ? 300.5 : 300);
   }
+  shared.put(1);
+  await until(() => shared.mail.refusals > 0 && shared.mail.got.length > 0);
   blocked.book.isDown = false;
   blocked.book.blockedBy = 7;
   await blocked.apply(withKeys(300), {}, { parallelism: 4 });
   await blocked.mail.gets(300);
   await until(() => blocked.book.got.length > 150);
-  await router.ctl("disable", "reset");
+  await router.ctl("disable", "reset", "deleted");
   await router.restart("SIGTERM", () => {
     const text = Deno.readTextFileSync(rewritten.path);
     Deno.writeTextFileSync(rewritten.path, text.replace(":299}", ":999}"));
@@ -73,6 +89,19 @@ Deno.test("a clean restart beside waiting records", async (t) => {
     reset.put(1);
     const expected = [[...upTo(300), ...upTo(301)], [1, ...upTo(301)]];
     assertEquals(await reset.mended(301), expected);
+  });
+  await t.step("a new pipeline skips nothing for a deleted one", async () => {
+    const { code, stderr } = await router.ctl("delete", "deleted", "--force");
+    assertEquals(code, 0, stderr);
+    await deleted.apply(deleted.file());
+    deleted.put(1);
+    const expected = [[...upTo(300), ...upTo(301)], upTo(301)];
+    assertEquals(await deleted.mended(301), expected);
+  });
+  await t.step("a sink's receipt counts only in its pipeline", async () => {
+    shared.mail.blockedBy = undefined;
+    await shared.mail.gets(-1);
+    assertEquals(await shared.mended(1), [[1, -1], [1]]);
   });
   await router.restart("SIGTERM");
   await t.step("a second restart repeats nothing either", async () => {

@@ -17,7 +17,7 @@ interface StageNaming {
 
 const namings: WeakMap<StagePlace["stage"], StageNaming> = new WeakMap();
 
-/** The id of a stage, and a digest of its target, whose options can have a secret. */
+/** The id of a stage, and a digest of its pipeline and its target, whose options can have a secret. */
 export function stageName(place: StagePlace): string {
   return namingOf(place).name;
 }
@@ -49,7 +49,9 @@ export function skipsStage(
 
 function namingOf(place: StagePlace): StageNaming {
   return namings.getOrInsertComputed(place.stage, () => {
-    const target = createHash("sha256").update(sinkTargetOf(place))
+    const target = createHash("sha256").update(
+      `${place.pipeline.id} ${sinkTargetOf(place)}`,
+    )
       .digest("hex").slice(0, 12);
     // A part can reach a join on several paths, which only its lineage tells apart.
     const mark = pathsTo(place) > 1 ? "lineage" : "part";

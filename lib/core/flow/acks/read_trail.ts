@@ -47,6 +47,8 @@ export class ReadTrail {
   #next: number | undefined;
   /** True once a refused record holds the cursor back. */
   #isRefused = false;
+  /** Of the latest batch that a rewind has brought. */
+  #rewindId: number | undefined;
 
   /** Call this before the first batch. */
   inherit(left: PassedRecords): void {
@@ -63,6 +65,11 @@ export class ReadTrail {
     this.#receipts = receipts;
     // A mirror drops repeats by itself, and must see whole transactions.
     if (pipelines.some(hasMirror)) return this.cut();
+    if (batch.rewound && batch.rewound.id !== this.#rewindId) {
+      this.#rewindId = batch.rewound.id;
+      // An earlier record can come again for some sinks. Once that is settled, the others may still lack it.
+      for (const earlier of this.#stretches) earlier.isCut = true;
+    }
     const stretch = { batch, prints: [], passages: [], isCut: false };
     this.#stretches.push(stretch);
     this.#open.set(batch, stretch);

@@ -45,7 +45,7 @@ export type NameKind =
 
 const progressForm = /^(.*) \(pipeline (.*)\)$/s;
 /** Follows the name of a source in the key of a cursor. */
-export const cursorEnding: RegExp = /\/(\d+\/(start\/)?|rewind\/)$/;
+export const cursorEnding: RegExp = /\/(\d+\/(start\/|passed\/)?|rewind\/)$/;
 const routersKey = /^conveyor(-turns)?\//;
 
 /**

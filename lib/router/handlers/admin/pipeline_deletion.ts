@@ -8,6 +8,7 @@ import type { DeletePipelineResponse } from "../../../../proto/messages/router.t
 import { systemScheduler } from "../../../base/scheduler.ts";
 import type { ReplicatedState } from "../../../core/cluster/consensus/replicated_state.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
+import { removeTrails } from "../../../core/pull/stored_trail.ts";
 import type { Plan } from "../../../pipelines/plan/plan.ts";
 import { shownIds } from "../../../pipelines/plan/shown_ids.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
@@ -84,6 +85,7 @@ export async function deletePipeline(
   audit(context, "delete", { pipeline: id });
   await review?.stored(late.signal);
   await hosted.gaps.remove(pipelineId, late.signal);
+  await removeTrails(replicated, pipelineId);
   // A pipeline that was applied again meanwhile uses the same slots.
   const left = plan && !state.pipelines.get(pipelineId)
     ? [hosted.remove(plan), hosted.shortfalls(plan, guarded)]

@@ -11,8 +11,8 @@ import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
 
 export type StageStates = Pick<State, "pipelines" | "history" | "checkpoints">;
 
-/** The ids of the checkpoints in which a reset keeps cursors. No service reads them. */
-const resetIds = /^conveyor\/(start$|rewind\/)/;
+/** The ids of the checkpoints in which a reset keeps cursors, and a stop the prints of records. No service reads them. */
+const resetIds = /^conveyor\/(start$|passed$|rewind\/)/;
 
 /**
  * `key` is the service id of a checkpoint. The cursor of a connector or a function has `PIPELINE/STAGE`, and outlives

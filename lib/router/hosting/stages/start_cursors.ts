@@ -60,13 +60,14 @@ export function presentCursor(
 }
 
 export function cursorMark(
-  state: CursorState,
+  state: CursorState & Pick<State, "pipelines">,
   { sourceId, partition }: Assignment,
 ): CursorMark {
   const saved = storedCursor(state, sourceId, partition);
   const { epoch = 0 } = state.position(sourceId, partition) ?? {};
   const requests = rewindRequests(state, sourceId);
-  const reset = `${epoch} ${requests.at(-1)?.id ?? 0}`;
+  const pipeline = state.pipelines.get(sourceId.replace(/\/[^/]*$/, ""));
+  const reset = `${pipeline?.createdAtMs} ${epoch} ${requests.at(-1)?.id ?? 0}`;
   return { reset, read: `${saved?.reserved}` };
 }
 

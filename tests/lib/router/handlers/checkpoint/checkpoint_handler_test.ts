@@ -345,10 +345,15 @@ Deno.test("getCheckpoint() refuses a source the cursors of a connector that no h
     const saveCheckpoint of [
       startCheckpoint(state, "gone/in", 0, saved.cursor),
       rewindCheckpoint(state, "gone/in", reset, () => saved),
+      { serviceId: "gone/in/0/passed/", checkpointId: "conveyor/passed" },
       checkpointOf("gone/service", 0, saved),
     ]
   ) await replicated.change("save", { saveCheckpoint });
-  for (const key of ["gone/in", "gone/in/0/start/", "gone/in/rewind/"]) {
+  for (
+    const key of ["", "/0/start/", "/rewind/", "/0/passed/"].map((it) =>
+      `gone/in${it}`
+    )
+  ) {
     await rejection(get(key), Code.PermissionDenied);
     assert((await get(key, "operator")).found);
   }
