@@ -80,6 +80,42 @@ export const pullMutants: readonly Mutant[] = [{
     to: "read",
   }],
 }, {
+  name: "pulls: a rewind for one sink settles a record for the others",
+  job: "lib/core/flow/acks/read_trail",
+  edits: [{
+    file: "lib/core/flow/acks/read_trail.ts",
+    from: "earlier.isCut = true",
+    to: "void earlier",
+  }],
+}, {
+  name: "pulls: a failed source waits for a sink that is down",
+  job: "integration/pipelines/failed_sources",
+  edits: [{
+    file: "lib/core/pull/local_attempt.ts",
+    from: '? "retry"',
+    to: '? "wait"',
+  }],
+}, {
+  name: "pulls: a receipt counts for a sink of another pipeline",
+  ...atStop,
+  edits: [{
+    file: "lib/core/flow/acks/passage.ts",
+    from: "${place.pipeline.id} ",
+    to: "",
+  }],
+}, {
+  name: "pulls: a new pipeline skips what a deleted one has passed",
+  ...atStop,
+  edits: [{
+    file: "lib/router/hosting/stages/start_cursors.ts",
+    from: "${pipeline?.createdAtMs} ",
+    to: "",
+  }, {
+    file: "lib/core/pull/stored_trail.ts",
+    from: "data.length > 0 &&",
+    to: "false &&",
+  }],
+}, {
   name: "pulls: a planned move forgets what a sink has",
   job: "integration/pipelines/clean_moves",
   edits: [{

@@ -58,6 +58,7 @@ export class LocalAttempt implements Attempt, SourceListener {
   /** True when all records of a read with `until` are in the flow. */
   hasReachedEnd = false;
   rewound: SentBatch["rewound"];
+  trouble: ConveyorError | undefined;
   readonly trail: StoredTrail | undefined;
   readonly #target: PullTarget;
   readonly #local: LocalPull;
@@ -183,6 +184,8 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { bytes, count, isEnd = false } = batch;
     const { signal } = this.#reading;
     this.hasReceived = true;
+    const { failure } = batch;
+    this.trouble = failure && new ConveyorError(failure.code, failure.message);
     this.hasReachedEnd ||= isEnd && !signal.aborted;
     if (count === 0) return this.#session.awaitsAcks(batch.awaitedAcks);
     const { blockBytes } = batch, length = blockBytes ?? bytes.length;
@@ -206,6 +209,10 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#session.expect(1, 0);
     while (this.#lacksRoom) await this.#woken();
   };
+
+  get #afterError(): ReadRequest["afterError"] {
+    return this.#local.source.readsAhead ? "retry" : "wait";
+  }
 
   get #windowBytes(): number {
     const { bounds, source } = this.#local;
@@ -260,6 +267,7 @@ export class LocalAttempt implements Attempt, SourceListener {
       partition,
       until,
       from,
+      afterError: until ? undefined : this.#afterError,
       position: freshPosition(this.#target, this.#intake, this.#session, next),
       batchRecords: Math.min(
         batchRecordsWaiting,

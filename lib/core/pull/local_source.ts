@@ -19,6 +19,8 @@ export interface LocalSource {
   readonly usefulBytes: number;
   /** The records in flight that a stage with large batches needs. They widen the window. */
   readonly usefulRecords?: number;
+  /** True if a read can begin at a cursor that is not stored yet. */
+  readonly readsAhead?: boolean;
   /** The largest record that a source with a port accepts. */
   readonly messageBytesMax: number;
   /**
@@ -59,6 +61,8 @@ export interface ReadRequest {
   readonly until?: "now" | undefined;
   /** A cursor before the stored one. The read begins there, stores no cursor, and may end at the stored one. */
   readonly from?: string | undefined;
+  /** If set, a read reports an error while its records do not settle. Then it waits for them, or tries again behind them. */
+  readonly afterError?: "wait" | "retry" | undefined;
 }
 
 export interface SentBatch {
@@ -72,6 +76,8 @@ export interface SentBatch {
   readonly isEnd?: boolean;
   /** Set in an empty batch if the read waits, as in a RecordBatch. */
   readonly awaitedAcks?: number;
+  /** Set in an empty batch if the source has failed, and the read stays open for its records in flight. */
+  readonly failure?: Pick<ConveyorError, "code" | "message">;
   /** True if batches of other partitions follow at once. */
   readonly hasNext?: boolean;
 }

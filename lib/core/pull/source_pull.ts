@@ -82,6 +82,8 @@ export interface Attempt {
   readonly hasLasted?: boolean;
   /** True if a proxy ended a stream that worked. */
   readonly wasReset?: boolean;
+  /** The error of a source whose read stays open for its records in flight. */
+  readonly trouble?: ConveyorError | undefined;
   readonly trail?: Pick<StoredTrail, "store"> | undefined;
   /** Resolves when a service has the acks so far, or refuses them. */
   readonly acksSent?: Promise<void>;
@@ -190,15 +192,16 @@ export class SourcePull {
     return this.#current?.acksSent;
   }
 
-  /** True while the pull cannot start, because an earlier one has records in flight. */
+  /** True while the pull cannot start, because an earlier one has records in flight, or a failed read has. */
   get isHeld(): boolean {
+    if (this.#current?.trouble) return !this.target.local?.source.readsAhead;
     return this.#earlier.some(({ hasRecords }) => hasRecords);
   }
 
   /** The reason why no records arrive. Undefined while the pull works. */
   get trouble(): ConveyorError | undefined {
     const works = this.isReading || this.#current?.hasLasted;
-    return works ? undefined : this.#trouble;
+    return works ? this.#current?.trouble : this.#trouble;
   }
 
   /** As in `Attempt`. */

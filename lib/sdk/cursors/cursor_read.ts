@@ -220,6 +220,12 @@ export class CursorRead {
     }
   }
 
+  /** Resolves with true when all records are settled, or with false when `signal` aborts. */
+  async settles(signal: AbortSignal): Promise<boolean> {
+    await this.#settledBut(0, AbortSignal.any([signal, this.#ending.signal]));
+    return this.ledger.size === 0;
+  }
+
   /** Stops reading, and saves the cursor. Idempotent. */
   async close(): Promise<void> {
     this.#ending.abort();
@@ -245,16 +251,20 @@ export class CursorRead {
     this.#isReserved = true;
   }
 
-  /** Waits until at most `count` records follow the cursor, or the read ends. */
-  async #settledBut(count: number): Promise<void> {
-    const { signal } = this.#ending;
-    while (this.ledger.size > count && !signal.aborted) await this.#nextAck();
+  /** Waits until at most `count` records follow the cursor, or `signal` aborts. */
+  async #settledBut(
+    count: number,
+    signal: AbortSignal = this.#ending.signal,
+  ): Promise<void> {
+    while (this.ledger.size > count && !signal.aborted) {
+      await this.#nextAck(signal);
+    }
   }
 
-  /** Also resolves when the read ends. */
-  #nextAck(): Promise<void> {
+  /** Also resolves when `signal` aborts. */
+  #nextAck(signal: AbortSignal = this.#ending.signal): Promise<void> {
     const acked = new Promise<void>((resolve) => this.#wake = resolve);
-    return abortable(acked, this.#ending.signal).catch(() => {});
+    return abortable(acked, signal).catch(() => {});
   }
 
   #saveSoon(): void {

@@ -31,6 +31,7 @@ import {
 import type { PortState, SourceState } from "../worker/worker_calls.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
+import { canReadOn } from "./source_edits.ts";
 import { referencesIn } from "../../../connectors/shared/secrets/secret_references.ts";
 
 /** Time for a port to take new secrets, which includes the wait for slow uploads. Then the looks go on. */
@@ -85,6 +86,10 @@ export class HostedSource implements LocalSource {
 
   get trouble(): ConveyorError | undefined {
     return this.#failure ?? this.#oldSecrets;
+  }
+
+  get readsAhead(): boolean {
+    return canReadOn(this.stage, this.stage);
   }
 
   mayLog(): boolean {

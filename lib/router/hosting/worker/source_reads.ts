@@ -1,5 +1,5 @@
 /** The reads of one source in its Worker. They number their records, and send them to the router. */
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { asConveyorError, Code, ConveyorError } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import type { BatchBuilder } from "../../../core/records/batch_builder.ts";
 import { BatchView } from "../../../core/records/batch_view.ts";
@@ -45,7 +45,7 @@ import type {
   SourceState,
 } from "./worker_calls.ts";
 import { changedState } from "./source_watch.ts";
-import { RestartableRead } from "./restartable_read.ts";
+import { type FailedRead, RestartableRead } from "./restartable_read.ts";
 import type { PlacesOf, Stretch } from "../../../sdk/cursors/rewind.ts";
 
 /** Unsettled bytes of small batches that a source sends without an answer of the router. Then each batch waits for one. */
@@ -240,7 +240,7 @@ export class SourceReads {
       from === undefined
         ? gatedEvents(reader(), { ...at, ...more }, gaps)
         : rereadEvents(reader(), { ...at, ...more }, read.stored);
-    const fetch = new RestartableRead(read, events, places);
+    const fetch = new RestartableRead(read, events, places, request.afterError);
     this.#fetches.set(request.read, fetch);
     const noteForLag = this.lag.watch(request.partition, read);
     let isFirst = true;
@@ -250,6 +250,12 @@ export class SourceReads {
         if (event.kind === "wait") {
           await admitted;
           await this.#showWait(request, event.awaitedAcks);
+          continue;
+        }
+        if (event.kind === "failed") {
+          await admitted;
+          await this.#showFailure(request, event.error);
+          isFirst = true;
           continue;
         }
         noteForLag(
@@ -409,6 +415,13 @@ export class SourceReads {
     await this.#parts.admit([{ read, bytes, count: 0, awaitedAcks }]);
   }
 
+  async #showFailure({ read }: Request, error: unknown): Promise<void> {
+    const { code, message } = asConveyorError(error);
+    const failure = { code, message: this.#parts.hide(message) };
+    const bytes = new Uint8Array(0);
+    await this.#parts.admit([{ read, bytes, count: 0, failure }]);
+  }
+
   /** An empty batch clears the previous error from the status. */
   #showWorking({ read }: Request): void {
     void this.#parts.admit([{ read, bytes: new Uint8Array(0), count: 0 }]);
@@ -419,7 +432,7 @@ function waitOf(awaitedAcks: number): { kind: "wait"; awaitedAcks: number } {
   return { kind: "wait", awaitedAcks };
 }
 
-function cursorsIn(event: SourceEvent): number {
+function cursorsIn(event: SourceEvent | FailedRead): number {
   if (event.kind === "records") return event.batch.count;
   return event.kind === "progress" ? 1 : 0;
 }
