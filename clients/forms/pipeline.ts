@@ -137,7 +137,7 @@ export type PipelineStage = {
   config?: { [name: string]: string } | undefined;
   /** Settings of a lookup stage. */
   lookup?: {
-    /** Metadata fields of the record that form the key, in this order. */
+    /** The fields that form the key, in this order: `json.PATH`, `metadata.NAME`, or a bare name. That is a metadata entry for a service, and a record part for a database. */
     key_fields?: ReadonlyArray<string> | undefined;
     /** Prefix for the names of the data found, when it is added to the metadata. */
     output_prefix?: string | undefined;
