@@ -52,8 +52,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   filter: "while the readers change",
   edits: [{
     file: "lib/core/pull/pull_attempt.ts",
-    from:
-      "while (this.#lacksRoom) await this.#nextChange(signal);\n      if",
+    from: "while (this.#lacksRoom) await this.#nextChange(signal);\n      if",
     to: "if",
   }],
 }, {
