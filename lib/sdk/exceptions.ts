@@ -18,8 +18,6 @@ const bugTypes = [TypeError, ReferenceError, RangeError, SyntaxError];
 const framePattern = /^\s+at (?:async )?(?:(.+?) \()?(.+):(\d+):\d+\)?$/;
 const runtimePattern = /^(ext|node):/;
 const libraryPattern = /[/\\](node_modules|registry\.npmjs\.org|jsr\.io)[/\\]/;
-/** The kit's folder, or its bundle. */
-const kitFiles = import.meta.url.replace(/exceptions\.ts$/, "");
 
 interface Frame {
   readonly name: string | undefined;
@@ -45,7 +43,7 @@ export const describeException: DescribeError = (thrown) => {
   }
   // The kit's own errors say what is wrong, and their stack has none of the service's code.
   const isBug = bugTypes.some((type) => thrown instanceof type) &&
-    !frames[0]?.file.startsWith(kitFiles);
+    !isOfKit(frames[0]);
   return frame && isBug ? `${message}, at ${frameText(frame)}` : message;
 };
 
@@ -53,6 +51,14 @@ function isOnPurpose(error: Error): boolean {
   return error === heldBack ||
     error instanceof ConveyorError && !isOfProgram(error) ||
     blamesRecord(error) || reasonToWait(error) !== undefined;
+}
+
+/** The kit's folder, or its bundle. A stack tells it, because a bundle for CommonJS has no URL. */
+let kitFiles: string | undefined;
+
+function isOfKit(frame: Frame | undefined): boolean {
+  kitFiles ??= framesOf(new Error())[0]?.file.replace(/exceptions\.ts$/, "");
+  return kitFiles !== undefined && frame?.file.startsWith(kitFiles) === true;
 }
 
 function framesOf(error: Error): Frame[] {
