@@ -76,7 +76,7 @@ export async function sharedSteps(
     await using sink = await open("wide");
     const fields = Array.from(
       { length: createdColumnsMax + 1 },
-      (_, n) => `"f${n}":null`,
+      (_, n) => `"f${n}":${n < createdColumnsMax ? null : 1}`,
     );
     const [wide, narrow] = await sink.write([`{${fields}}`, '{"f0":1}']);
     assertMatch(wide!, /"f1000" cannot get a column.*1000 columns/);
