@@ -200,7 +200,8 @@ function* lookups(version: Version, draw: Draw): Iterable<unknown> {
       ),
       failures: [...batch.failures],
       dropped,
-      missed,
+      // An intended difference: a miss also counts if its record is dropped.
+      missed: version === present ? missed : missed + (dropped?.length ?? 0),
     };
   }
 }

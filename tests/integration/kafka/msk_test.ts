@@ -1,5 +1,5 @@
 /** `msk_iam` with roles, against mocks of the broker and of the endpoints for credentials. */
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { kafkaSource } from "../../../lib/connectors/kafka/definition.ts";
 import { driver } from "../../../lib/connectors/kafka/source.ts";
@@ -71,17 +71,21 @@ Deno.test("kafka uses a role only if the operator grants its host and its token"
       edges: ["in -> out"],
     }));
   const withFiles = [
-    [other, roles, `--connector-hosts=${new URL(other.url).host}`],
-    [roles, other, `--connector-dirs=${other.tokenFile}`],
+    [other, roles, "hosts", new URL(other.url).host],
+    [roles, other, "dirs", other.tokenFile],
   ] as const;
-  for (const [{ webIdentity, container }, { tokenFile }, says] of withFiles) {
+  for (const [server, { tokenFile }, grant, entry] of withFiles) {
+    const { webIdentity, container } = server;
+    const says = new RegExp(
+      `--connector-${grant}=\\S+,${RegExp.escape(entry)}`,
+    );
     const file = { token_file: tokenFile };
     for (
       const role of [
         { web_identity: { ...webIdentity, ...file } },
         { container_credentials: { ...container, ...file } },
       ]
-    ) assertStringIncludes((await apply(role)).stderr, says);
+    ) assertMatch((await apply(role)).stderr, says);
   }
   assertEquals([roles.tokens, other.tokens, msk.logins], [[], [], []]);
   for (const role of rolesOf(roles)) {
