@@ -27,7 +27,9 @@ import type {
   SinkPort,
   TransformPort,
 } from "../core/flow/ports.ts";
+import { reachable } from "../core/topology/graph.ts";
 import { withStages } from "../core/topology/pipeline.ts";
+import { nextStages } from "../core/topology/places.ts";
 import type {
   CompiledPipeline,
   CompiledStage,
@@ -76,8 +78,10 @@ export interface TrialAddresses
 }
 
 export class PipelineTrial implements AsyncDisposable {
-  /** Ids of the transforms and lookups that records pass unchanged. */
-  readonly skippedStages: string[] = [];
+  /** The transforms and lookups that the trial cannot call, as they were given. */
+  readonly #unserved: CompiledStage[] = [];
+  /** The ids of those that a record has reached. */
+  readonly #reached = new Set<string>();
   readonly #pipeline: CompiledPipeline;
   readonly #flow: Flow;
   readonly #ports = new Map<string, TransformPort>();
@@ -135,6 +139,16 @@ export class PipelineTrial implements AsyncDisposable {
     return trial;
   }
 
+  /** The stages that records have reached, and that the trial cannot call. With them come the others of that kind behind them. */
+  get lacking(): readonly CompiledStage[] {
+    const reached = this.#unserved.filter(({ id }) => this.#reached.has(id));
+    const behind = reachable(
+      nextStages(this.#pipeline),
+      reached.map(({ index }) => index),
+    );
+    return this.#unserved.filter(({ index }) => behind.has(index));
+  }
+
   /** Yields the events when all records are settled, in the order of the stages. */
   async *run(
     source: SourceStage,
@@ -179,9 +193,9 @@ export class PipelineTrial implements AsyncDisposable {
     if (!port && stage.selector.address && this.#addresses) {
       return { ...stage, rate: given.rate };
     }
-    this.#ports.set(stage.id, port ?? unchanged);
+    this.#ports.set(stage.id, port ?? this.#deadEnd(stage.id));
     if (port) return stage;
-    this.skippedStages.push(stage.id);
+    this.#unserved.push(given);
     const { hosted: _, config: _config, ...selector } = stage.selector;
     return { ...stage, kind: "transform", config: {}, selector };
   }
@@ -198,6 +212,21 @@ export class PipelineTrial implements AsyncDisposable {
     });
     this.#functions.push(loaded);
     return loaded;
+  }
+
+  /** Filters all records, so that no later stage gets a record that has skipped this one. */
+  #deadEnd(stage: string): TransformPort {
+    return {
+      call: (request) => {
+        this.#reached.add(stage);
+        const { records } = processBatch.request.decode(request).inputBatch!;
+        const results = records.map(({ id }) => ({
+          originalId: id,
+          status: TransformStatus.Filtered,
+        }));
+        return Promise.resolve(processBatch.response.encode({ results }));
+      },
+    };
   }
 
   #sink(stage: string): SinkPort {
@@ -260,18 +289,6 @@ export class PipelineTrial implements AsyncDisposable {
     return this.#flow.report(this.#pipeline.id)!.stages;
   }
 }
-
-const unchanged: TransformPort = {
-  call: (request) => {
-    const { records } = processBatch.request.decode(request).inputBatch!;
-    const results = records.map((record) => ({
-      originalId: record.id,
-      status: TransformStatus.Success,
-      outputRecords: [record],
-    }));
-    return Promise.resolve(processBatch.response.encode({ results }));
-  },
-};
 
 function failed(letter: FailedRecord): TrialEvent {
   const { stageId: stage, errorCode: code, errorMessage: reason } = letter;

@@ -102,4 +102,22 @@ export const addressMutants: readonly Mutant[] = [{
     from: "toJson ($given | default $config)",
     to: 'toJson (dict "insecureSkipVerify" true)',
   }],
+}, {
+  name: "addresses: --service sends a stage's token to another address",
+  job: "integration/addresses/service_flag",
+  filter: "its token stays behind",
+  edits: [{
+    file: "lib/cli/commands/pipeline_file/service_urls.ts",
+    from: 'token: "",',
+    to: 'token: address?.token ?? "",',
+  }],
+}, {
+  name: "addresses: run reports success although it lacks a stage",
+  job: "integration/addresses/service_flag",
+  filter: "has skipped a stage",
+  edits: [{
+    file: "lib/cli/commands/records/run.ts",
+    from: "requireAllStages(trial.lacking);",
+    to: "",
+  }],
 }];

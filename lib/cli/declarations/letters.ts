@@ -1,7 +1,13 @@
 /** The commands for dead letters. */
 import type { Flag } from "../arguments/flags.ts";
 import { type Command, late } from "../command.ts";
-import { forceReplay, fromSource, wait, where } from "./shared_flags.ts";
+import {
+  forceReplay,
+  fromSource,
+  serviceFlag,
+  wait,
+  where,
+} from "./shared_flags.ts";
 
 /** Flags that select dead letters. */
 const letterFlags: readonly Flag[] = [
@@ -59,12 +65,21 @@ export const letterCommands: readonly Command[] = [
     name: "letters replay",
     words: ["[ID…]"],
     help: "send dead letters through their pipelines again",
-    flags: [...letterFlags, scope, all, fromSource, forceReplay, {
-      name: "file",
-      short: "f",
-      value: "FILE",
-      help: "with --data-dir: store the pipeline of this file first",
-    }, wait],
+    flags: [
+      ...letterFlags,
+      scope,
+      all,
+      fromSource,
+      forceReplay,
+      {
+        name: "file",
+        short: "f",
+        value: "FILE",
+        help: "with --data-dir: store the pipeline of this file first",
+      },
+      serviceFlag,
+      wait,
+    ],
     run: late("./commands/dead_letters/replays", "replay"),
   },
   {

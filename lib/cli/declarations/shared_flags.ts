@@ -125,3 +125,10 @@ export const sourceFlag: Flag = {
   value: "STAGE",
   help: "the source stage, if there are several",
 };
+
+export const serviceFlag: Flag = {
+  name: "service",
+  value: "NAME=URL",
+  repeated: true,
+  help: "call this service, or the service of this stage, at URL",
+};

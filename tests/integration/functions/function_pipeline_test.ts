@@ -224,11 +224,10 @@ Deno.test("ctl run follows conditions, and names the line of a failed record", (
 id: p
 stages:
   - { id: in, source: in }
-  - { id: far, transform: far }
   - { id: f, function: { file: f.ts } }
   - { id: out, sink: out }
 edges:
-  - in -> far -> f
+  - in -> f
   - { from_stage: f, to_stage: out, condition: { record_type: a } }`,
     );
     await Deno.writeTextFile(
@@ -251,9 +250,7 @@ edges:
       {
         code: 1,
         stdout: 'out  in:0:2  type=a  key=x  m=1  {"id":"x","kind":"a"}\n',
-        stderr:
-          'Stage "far" needs a service or a database, so records pass it unchanged\n' +
-          'Line 3 failed at "f": no (line 2 of the function)\n' +
+        stderr: 'Line 3 failed at "f": no (line 2 of the function)\n' +
           "3 read, 1 at sinks, 1 filtered, 1 failed\n",
       },
     );

@@ -43,6 +43,9 @@ const jobColumns: readonly Column[] = [
 /** Prints the result of each dead letter. Fails unless all are settled. */
 export async function replay(call: Call): Promise<void> {
   const selection = selective("replay", call);
+  if (call.flags.texts("service").length > 0 && !call.flags.text("file")) {
+    throw notAccepted("--service", "it needs --file");
+  }
   if (call.flags.text("data-dir") !== undefined) {
     const { replayLocally } = await load(
       "./commands/dead_letters/local_commands",

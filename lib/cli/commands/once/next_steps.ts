@@ -15,7 +15,7 @@ export interface Run {
   readonly plan: Plan;
   /** The file of the pipeline. */
   readonly path: string;
-  readonly flags: Pick<Flags, "text">;
+  readonly flags: Pick<Flags, "text" | "texts">;
 }
 
 /** What a replay of the dead letters of a run would do. */
@@ -40,8 +40,12 @@ export function letterSteps(
     ? ", if you have seen that the server lacks them"
     : "";
   const given = (name: string) => flagWords(name, flags.text(name));
+  const calls = [
+    ...flags.texts("service").flatMap((each) => flagWords("service", each)),
+    ...given("wait"),
+  ];
   const once = [
-    ...["once", pathWord(path), ...given("pipeline"), ...given("wait")],
+    ...["once", pathWord(path), ...given("pipeline"), ...calls],
     ...[...given("data-dir"), ...flagWords("replay", file)],
   ];
   const place = [
@@ -50,7 +54,7 @@ export function letterSteps(
   ];
   const hasDirectory = flags.text("data-dir") !== undefined;
   const replay = hasDirectory
-    ? ["letters replay", ...place, ...flagWords("file", path), ...given("wait")]
+    ? ["letters replay", ...place, ...flagWords("file", path), ...calls]
     : once;
   return [
     facts.mayBeStored && storedNote,

@@ -6,16 +6,21 @@ import {
   type FilePipeline,
   loadPipelines,
 } from "../../../pipelines/files/pipeline_file.ts";
+import { ServiceUrls } from "./service_urls.ts";
 
 export async function chosenPipeline(
   { words: [file], flags, read }: Call,
+  use: "trial" | "job" = "job",
 ): Promise<FilePipeline> {
+  const services = new ServiceUrls(flags, use);
   const found = await loadPipelines(file!, await read(file!));
   if (found.length === 0) {
     throw invalidArgument(file!, "must contain a pipeline", "none");
   }
   const named = found.map((each) => ({ ...each, id: each.config.id }));
-  return chosen(flags, "pipeline", named);
+  const pipeline = services.applyTo(chosen(flags, "pipeline", named));
+  services.requireKnown();
+  return pipeline;
 }
 
 /** The item that a flag names, or the only one. */

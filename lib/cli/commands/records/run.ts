@@ -1,6 +1,13 @@
 /** `run`: tries the functions and conditions of a pipeline on a file, without a router. */
-import { Code, ConveyorError, invalidArgument } from "../../../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  quote,
+} from "../../../base/errors.ts";
 import { invariant } from "../../../base/invariant.ts";
+import type { CompiledStage } from "../../../core/topology/types.ts";
+import { serviceAdvice } from "../../../pipelines/plan/checks/once_checks.ts";
 import { cellUse } from "../../../pipelines/plan/cell_paths.ts";
 import type { Call } from "../../command.ts";
 import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
@@ -20,7 +27,7 @@ export async function run(call: Call): Promise<void> {
     );
   }
   const lineOf = recordLine(flags);
-  const { config, plan } = await chosenPipeline(call);
+  const { config, plan } = await chosenPipeline(call, "trial");
   const { pipeline } = plan;
   invariant(pipeline !== undefined, "a checked pipeline does not compile");
   const source = chosen(flags, "source", pipeline.sources);
@@ -55,11 +62,6 @@ export async function run(call: Call): Promise<void> {
       `This is a trial: it reads ${from}, and opens no connector. "conveyor once ${file}" does the real job`,
     );
   }
-  for (const id of trial.skippedStages) {
-    note(
-      `Stage "${id}" needs a service or a database, so records pass it unchanged`,
-    );
-  }
   const counts = { read: 0, arrived: 0, filtered: 0, failed: 0 };
   let hasUnreadable = false;
   for await (const chunk of input) {
@@ -69,7 +71,9 @@ export async function run(call: Call): Promise<void> {
       ...record,
       id: { sourceId, sequenceNumber: BigInt(line) },
     }));
-    for await (const event of trial.run(source, records)) {
+    const events = await Array.fromAsync(trial.run(source, records));
+    requireAllStages(trial.lacking);
+    for (const event of events) {
       counts[event.kind]++;
       if (event.kind === "arrived") {
         if (!print("stdout", lineOf(event.stage, event.record))) return;
@@ -86,4 +90,18 @@ export async function run(call: Call): Promise<void> {
   const code = hasUnreadable ? Code.InvalidArgument : Code.Aborted;
   if (failed > 0) throw new ConveyorError(code, summary);
   note(summary);
+}
+
+function requireAllStages(lacking: readonly CompiledStage[]): void {
+  if (lacking.length === 0) return;
+  const lines = lacking.map((stage) => {
+    const need = stage.selector.hosted
+      ? 'a database. Use "conveyor once", or "conveyor test" with its answers under "lookups"'
+      : `a service. Add ${serviceAdvice(stage)}`;
+    return `\n  stage ${quote(stage.id)} needs ${need}`;
+  });
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot finish the trial:${lines.join("")}`,
+  );
 }

@@ -14,6 +14,7 @@ import {
   yamlValue,
 } from "../../../pipelines/files/yaml_bounds.ts";
 import { casesSuffix } from "../pipeline_file/pipeline_folders.ts";
+import type { ServiceUrls } from "../pipeline_file/service_urls.ts";
 import { type CaseForm, CaseReader } from "./case_reader.ts";
 import { numberOf } from "./values.ts";
 
@@ -24,7 +25,10 @@ export interface Case extends CaseForm {
 }
 
 /** InvalidArgument lists every fault. */
-export async function readCases(file: string): Promise<readonly Case[]> {
+export async function readCases(
+  file: string,
+  services: ServiceUrls,
+): Promise<readonly Case[]> {
   const lines = new LineCounter();
   const text = await readText(file);
   const { form, nodes } = namingOddSpaces(
@@ -53,13 +57,13 @@ export async function readCases(file: string): Promise<readonly Case[]> {
 
   const path = top.file ?? file.replace(casesSuffix, "$1");
   const plans = (await loadPipelines(path, await readText(path)))
-    .map(({ plan }) => ({ id: plan.config.id, plan }));
+    .map((each) => ({ ...each, id: each.config.id }));
   if (plans.length === 0) {
     faults.addDescription("", `${quote(path)} must contain a pipeline`);
   }
   const chosen = read.choice(top.pipeline, "pipeline", plans);
   refuseFaults();
-  const { pipeline } = chosen!.plan;
+  const { pipeline } = services.applyTo(chosen!).plan;
   invariant(pipeline !== undefined, "a checked pipeline does not compile");
 
   const cases = top.cases.map((each, at) => ({

@@ -7,6 +7,7 @@ import {
   PipelineTrial,
   type TrialEvent,
 } from "../../../functions/pipeline_trial.ts";
+import { serviceAdvice } from "../../../pipelines/plan/checks/once_checks.ts";
 import type { LookupPort, TransformPort } from "../../../core/flow/ports.ts";
 import { reachableTwice } from "../../../core/topology/graph.ts";
 import { targetsOf } from "../../../core/topology/route.ts";
@@ -79,11 +80,12 @@ function standInFor(
       ? 'has no entry whose "when" matches'
       : "needs a service for";
     const text = quote(fieldsOf(record)("text") ?? "");
+    const flag = transforms.has(id) ? "" : `, or add ${serviceAdvice(stage)}`;
     unstated.set(
       id,
       `stage ${
         quote(id)
-      } ${lack} the record ${text}: state its outputs under "transforms"`,
+      } ${lack} the record ${text}: state its outputs under "transforms"${flag}`,
     );
   });
 }

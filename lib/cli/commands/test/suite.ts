@@ -6,6 +6,7 @@ import {
   filesBelow,
   isFolder,
 } from "../pipeline_file/pipeline_folders.ts";
+import { ServiceUrls } from "../pipeline_file/service_urls.ts";
 import { requirePermissions } from "../../../pipelines/files/require_permissions.ts";
 import { type Case, readCases } from "./case_file.ts";
 import { runCase } from "./case_run.ts";
@@ -13,10 +14,12 @@ import { runCase } from "./case_run.ts";
 export async function runSuite(call: Call): Promise<void> {
   const { words, flags, say, note, show } = call;
   const paths = words.length > 0 ? words as readonly string[] : ["."];
+  const services = new ServiceUrls(flags, "trial");
   const all: Case[] = [];
   for (const file of new Set(paths.flatMap(filesAt))) {
-    all.push(...await readCases(file));
+    all.push(...await readCases(file, services));
   }
+  services.requireKnown();
   const wanted = flags.text("case") ?? "";
   const cases = all.filter(({ name }) => name.includes(wanted));
   if (cases.length === 0) {

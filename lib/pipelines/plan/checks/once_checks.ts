@@ -1,13 +1,23 @@
 /** Finds the stages that `conveyor once` must not run. */
 import { type FieldViolation, quote } from "../../../base/errors.ts";
 import { dataDirAdvice } from "../../../base/option_words.ts";
+import type { CompiledStage } from "../../../core/topology/types.ts";
 import type { Plan } from "../plan.ts";
 
 const wayOut = 'Use "conveyor serve" for this pipeline';
 const otherWayOut = 'Or use "conveyor serve" for this pipeline';
 const needsService = "it needs a service, and the run has no port for one";
-const needsUrl =
-  `${needsService} to register. Give the service's address in place of its name: { url: "http://127.0.0.1:50061" }`;
+
+/** The flag with which a command without a router calls the service of a stage. */
+export function serviceAdvice({ id, selector }: CompiledStage): string {
+  return `--service ${selector.serviceName || id}=http://HOST:PORT`;
+}
+
+function needsUrl(stage: CompiledStage): string {
+  const isPulled = stage.kind === "sink" && stage.delivery === "pull";
+  const flag = isPulled ? "" : `, or give the command ${serviceAdvice(stage)}`;
+  return `${needsService} to register. Give the service's address in place of its name: { url: "http://127.0.0.1:50061" }${flag}`;
+}
 
 /** The stages with which the run would wait forever. The calling program provides the services `own`. */
 export function endlessFaults(
@@ -16,10 +26,12 @@ export function endlessFaults(
 ): readonly FieldViolation[] {
   if (compiled.kind !== "valid") return compiled.faults;
   const { pipeline } = compiled;
-  const faults = pipeline.stages.flatMap(({ id, index, selector }) => {
+  const faults = pipeline.stages.flatMap((stage) => {
+    const { id, index, selector } = stage;
     const reason = selector.hosted
       ? stages[index]!.facts.endless
-      : !selector.address && !own.includes(selector.serviceName) && needsUrl;
+      : !selector.address && !own.includes(selector.serviceName) &&
+        needsUrl(stage);
     const description = `(${quote(id)}) cannot run once: ${reason}. ${
       selector.hosted ? wayOut : otherWayOut
     }`;

@@ -15,7 +15,11 @@ const plan = planFrom({
 });
 
 function runWith(flags: Readonly<Record<string, string>>, path = "p.yaml") {
-  return { plan, path, flags: { text: (name: string) => flags[name] } };
+  return {
+    plan,
+    path,
+    flags: { text: (name: string) => flags[name], texts: () => [] },
+  };
 }
 
 Deno.test("advice keeps a path that begins with a dash from becoming a flag", () => {
