@@ -296,6 +296,15 @@ export class DeadLetterClient extends Client {
     });
   }
 
+  /** The record that blocks a lane, as a dead letter without an id. `recordName` is as for `setAside`. */
+  async blocked(
+    recordName: string,
+    options?: CallOptions,
+  ): Promise<DeadLetter> {
+    const request = { recordName: requiredString("recordName", recordName) };
+    return await this.call(methods.getBlocked, request, options);
+  }
+
   /** Stores dead letters of stages that run elsewhere. Resolves when all are on disk. */
   async keep(
     letters: readonly LetterInit<RecordInput>[],

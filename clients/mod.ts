@@ -181,6 +181,7 @@ export type {
 } from "../proto/messages/registry.ts";
 export { HealthStatus, ServiceType } from "../proto/messages/common.ts";
 export type {
+  CheckpointSummary,
   CommitGroupOffsetRequest,
   GetCheckpointResponse,
   GetPipelineCheckpointsResponse,

@@ -26,7 +26,13 @@ export const helpGroups: HelpGroups = {
   ],
   "Repair after a failure": ["problems", "letters", "gaps", "offsets"],
   "Look after a mirror": ["verify", "recopy", "cutover"],
-  "Write and run services": ["services", "proto", "check-service", "sidecar"],
+  "Write and run services": [
+    "services",
+    "checkpoints",
+    "proto",
+    "check-service",
+    "sidecar",
+  ],
   "Run a cluster": [
     "nodes",
     "outdated",

@@ -181,3 +181,6 @@ export const shownKeyBytesMax = 200;
 export const freshPartitionMin = 2 ** 30;
 /** A fresh partition is forgotten this long after its producer has left. A later repeat is delivered, with its key. */
 export const freshPartitionKeptMs = 300_000;
+
+/** Hex digits in the name of a held record. The rest of its digest is cut. */
+export const recordNameChars = 12;

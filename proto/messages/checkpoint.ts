@@ -104,6 +104,25 @@ export interface CheckpointServiceMethods {
     response: GetCheckpointResponse;
     kind: "unary";
   };
+  /**
+   * The checkpoints of all services, without their data, in order of
+   * service_id.
+   */
+  listCheckpoints: {
+    request: ListCheckpointsRequest;
+    response: CheckpointSummary;
+    kind: "server_stream";
+  };
+  /**
+   * Deletes the checkpoint of a service. FAILED_PRECONDITION for the cursor of
+   * a source, for the state of routers, and until every router supports this
+   * method.
+   */
+  deleteCheckpoint: {
+    request: DeleteCheckpointRequest;
+    response: DeleteCheckpointResponse;
+    kind: "unary";
+  };
   /** Committed offsets of a group: 10 after a CommitGroupOffset of 10. */
   getGroupOffsets: {
     request: GetGroupOffsetsRequest;
@@ -491,6 +510,33 @@ export interface GetCheckpointResponse {
   sourceOffsets: { [key: string]: PartitionOffsets };
   /** When it was saved, by the leader's clock. */
   createdAt?: Timestamp | undefined;
+}
+
+/** Requests a list of checkpoints. */
+export type ListCheckpointsRequest = object;
+
+/** A checkpoint without its data. */
+export interface CheckpointSummary {
+  /** Id of the service. */
+  serviceId: string;
+  /** Its name. */
+  checkpointId: string;
+  /** Size of its data. */
+  dataBytes: number;
+  /** When it was saved, by the leader's clock. */
+  createdAt?: Timestamp | undefined;
+}
+
+/** A checkpoint to delete. */
+export interface DeleteCheckpointRequest {
+  /** Id of the service. Never empty. */
+  serviceId: string;
+}
+
+/** The service has no checkpoint. */
+export interface DeleteCheckpointResponse {
+  /** False if it had none before. */
+  deleted: boolean;
 }
 
 /** Requests the offsets of a group. */

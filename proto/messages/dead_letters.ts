@@ -64,6 +64,15 @@ export interface DeadLettersMethods {
     response: SetAsideResult;
     kind: "unary";
   };
+  /**
+   * The record that a stage holds, in any router or sidecar, as a dead letter
+   * without an id. It changes nothing. NOT_FOUND if no stage holds the record.
+   */
+  getBlocked: {
+    request: GetBlockedRequest;
+    response: DeadLetter;
+    kind: "unary";
+  };
   /** Counts dead letters. */
   stats: {
     request: DeadLetterStatsRequest;
@@ -441,6 +450,12 @@ export interface SetAsideResult {
   stageId: string;
   /** True if an earlier request had set the record aside. */
   isRepeat: boolean;
+}
+
+/** Names a record that a stage holds. */
+export interface GetBlockedRequest {
+  /** As in SetAsideRequest. Never empty. */
+  recordName: string;
 }
 
 /** Selects dead letters to count. */

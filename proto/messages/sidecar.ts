@@ -9,6 +9,7 @@ import type {
 import type {
   DeadLetter,
   DeadLetterCount,
+  GetBlockedRequest,
   SetAsideRequest,
   SetAsideResult,
 } from "./dead_letters.ts";
@@ -103,6 +104,15 @@ export interface SidecarDataPlaneMethods {
   setAsideHere: {
     request: SetAsideRequest;
     response: SetAsideResult;
+    kind: "unary";
+  };
+  /**
+   * Like DeadLetters.GetBlocked, for the answering router or sidecar alone, and
+   * with stored ids. The answer is empty if no stage here holds the record.
+   */
+  getBlockedHere: {
+    request: GetBlockedRequest;
+    response: DeadLetter;
     kind: "unary";
   };
   /**

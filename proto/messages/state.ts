@@ -43,6 +43,8 @@ export interface Command {
   raiseWatermarks?: RaiseWatermarks | undefined;
   /** Saves the checkpoint of a service. Replaces the previous one. */
   saveCheckpoint?: SaveCheckpoint | undefined;
+  /** Deletes the checkpoint of a service, if it has one. */
+  deleteCheckpoint?: DeleteCheckpoint | undefined;
   /** Registers a sidecar, or replaces its registration. */
   registerSidecar?: RegisterSidecar | undefined;
   /** Deregisters a sidecar. */
@@ -538,6 +540,12 @@ export interface SaveCheckpoint {
    * "-" stands for none. From level 4 on.
    */
   replaces: string;
+}
+
+/** Deletes the checkpoint of a service, if it has one. From level 13 on. */
+export interface DeleteCheckpoint {
+  /** Id of the service. */
+  serviceId: string;
 }
 
 /** The saved checkpoint. */

@@ -287,4 +287,21 @@ export const leakMutants: readonly Mutant[] = [{
     from: "!excludes(schema, shadowName.exec(name)?.[1] ?? name) &&",
     to: "",
   }],
+}, {
+  name: "leaks: a team lists the checkpoints of another team",
+  job: "integration/access/checkpoints",
+  edits: [{
+    file: "lib/router/handlers/checkpoint/service_checkpoints.ts",
+    from: 'reach?.has(serviceId, "checkpoint") ?? true',
+    to: "true",
+  }],
+}, {
+  name: "leaks: a team sees the blocked record of another team",
+  job: "integration/dead_letters/set_aside",
+  filter: "through any router",
+  edits: [{
+    file: "lib/router/dead_letters/blocked_record.ts",
+    from: 'reach?.has(id, "storedPipeline") ?? true',
+    to: "true",
+  }],
 }];

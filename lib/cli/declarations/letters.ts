@@ -56,7 +56,7 @@ export const letterCommands: readonly Command[] = [
   {
     name: "letters get",
     words: ["[ID]"],
-    help: "print one dead letter and its record",
+    help: "print one dead letter, or the blocked record with this name",
     flags: [...letterFlags, scope],
     output: "yaml",
     run: late("./commands/dead_letters/letters", "get"),

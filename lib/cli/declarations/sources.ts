@@ -1,4 +1,4 @@
-/** The commands for what sources read: runs, gaps, mirrors and offsets. */
+/** The commands for what sources read: runs, gaps, mirrors, offsets and checkpoints. */
 import { verifyRowsNamed } from "../../../clients/limits.ts";
 import { type Command, late } from "../command.ts";
 import { partition } from "./shared_flags.ts";
@@ -116,5 +116,18 @@ export const sourceCommands: readonly Command[] = [
     help: "let offsets pass refused records that nobody sends again",
     flags: [partition],
     run: late("./commands/sources/offsets", "skip"),
+  },
+  {
+    name: "checkpoints",
+    words: ["[ID]"],
+    help: "list the checkpoints of services, or show the one of service ID",
+    run: late("./commands/services/checkpoints", "checkpoints"),
+  },
+  {
+    name: "checkpoints delete",
+    words: ["ID"],
+    help: "delete the checkpoint of a service for good",
+    flags: [{ name: "yes", help: "confirm that the service loses its state" }],
+    run: late("./commands/services/checkpoints", "remove"),
   },
 ];

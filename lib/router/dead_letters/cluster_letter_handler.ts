@@ -41,6 +41,7 @@ import { keepingBuffers } from "./keeping_buffers.ts";
 import type { LetterMover, LetterMoverParts } from "./letter_mover.ts";
 import { ReplayCounts, type ReplayJob, type Result } from "./replay_job.ts";
 import { ReplayJobs, type ReplayJobsParts } from "./replay_jobs.ts";
+import type { GetBlocked } from "./blocked_record.ts";
 import type { SetAside } from "./set_aside.ts";
 import type { OwnLetters } from "./shown_letters.ts";
 import type { LogFields } from "../../base/log.ts";
@@ -56,6 +57,7 @@ export interface ClusterLetterParts extends LetterMoverParts {
   readonly own: OwnLetters;
   readonly mover: LetterMover;
   readonly setAside: SetAside;
+  readonly getBlocked: GetBlocked;
   readonly effectOf: ReplayJobsParts["effectOf"];
 }
 
@@ -70,12 +72,14 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   readonly #parts: ClusterLetterParts;
   readonly keep: OwnLetters["keep"];
   readonly setAside: SetAside;
+  readonly getBlocked: GetBlocked;
   readonly jobs: ReplayJobs;
 
   constructor(parts: ClusterLetterParts) {
     this.#parts = parts;
     this.keep = parts.own.keep;
     this.setAside = parts.setAside;
+    this.getBlocked = parts.getBlocked;
     this.jobs = new ReplayJobs({
       ...parts,
       state: parts.replicated.state,

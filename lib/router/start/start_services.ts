@@ -4,6 +4,7 @@ import { ClusterTraces } from "../status/cluster_traces.ts";
 import type { ReachablePort } from "../handlers/cluster/cluster_handler.ts";
 import { TailHandler } from "../handlers/admin/tail_handler.ts";
 import { holdingSidecars } from "../holding_sidecars.ts";
+import { getBlocked } from "../dead_letters/blocked_record.ts";
 import { LetterReplays } from "../dead_letters/letter_replays.ts";
 import { setAside } from "../dead_letters/set_aside.ts";
 import { PublicServices } from "../public_services.ts";
@@ -26,6 +27,7 @@ export async function startServices(
     plaintextRule: guard.plaintextRule,
     replays: new LetterReplays(state, flow),
     setAside: (...call) => setAside({ ...node, flow, dial }, ...call),
+    getBlocked: (...call) => getBlocked({ ...node, flow, dial }, ...call),
     tails: new TailHandler(flow.taps, node, dial),
     traces: new ClusterTraces({ ...node, flow, letters, dial }),
     sidecars: holdingSidecars(state, dial),

@@ -62,7 +62,7 @@ export async function advanceCursor(
 }
 
 /** Distinguishes cursors from the checkpoints that services save themselves. */
-const cursorCheckpointId = "conveyor/cursor";
+export const cursorCheckpointId = "conveyor/cursor";
 
 /** The service id of a partition's checkpoint. No stage has a name that ends with a slash. */
 export function cursorKey(sourceId: string, partition: number): string {

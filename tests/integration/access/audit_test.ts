@@ -8,7 +8,7 @@ import {
   assertMatch,
   assertStringIncludes,
 } from "@std/assert";
-import { RouterServer, SourceClient } from "@conveyor/grpc";
+import { CheckpointClient, RouterServer, SourceClient } from "@conveyor/grpc";
 import { configureLog } from "../../../lib/base/log.ts";
 import { readSource } from "../../../lib/pack/package_files.ts";
 import { tokenOf, tokensFor } from "../../fixtures/net/role_tokens.ts";
@@ -187,6 +187,15 @@ testOrSkip(
       "offsets reset kept/in --to earliest --only out --yes",
       "delete kept --force",
     );
+
+    {
+      await using checkpoints = await CheckpointClient.connect(
+        `http://${routers[0]}`,
+        { bearerToken: tokenOf("service") },
+      );
+      await checkpoints.saveCheckpoint({ serviceId: "counter" });
+    }
+    await run("checkpoints delete counter --yes");
 
     await apply("rows", { ...query, every: "2h" }, {
       table: "picky",

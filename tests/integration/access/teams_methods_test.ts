@@ -68,7 +68,7 @@ const unchecked: readonly (readonly [path: RegExp, why: string])[] = [
 ];
 
 const closedToTeams =
-  /Pipeline$(?<!(Get|Enable|Disable)Pipeline)|ChangePipelines|backup\.|Raft|Founding|Move|LetterSpares|GetActivity|Placement\/(?!ReserveRate)|ClusterService\/(?!ListNodes|Status)/;
+  /Pipeline$(?<!(Get|Enable|Disable)Pipeline)|ChangePipelines|backup\.|Raft|Founding|Move|LetterSpares|GetActivity|GetBlockedHere|Placement\/(?!ReserveRate)|ClusterService\/(?!ListNodes|Status)/;
 
 function requestTypeAt(path: string): Type {
   const [, service, method] = path.split("/");

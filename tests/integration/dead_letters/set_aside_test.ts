@@ -82,6 +82,21 @@ async function pushedRecord({ cluster, admin, as }: World): Promise<void> {
   assert(!(await stranger("problems")).stdout.includes(command.at(-1)!));
   assertMatch((await viewer(...command)).stderr, /operator/);
   assertMatch((await stranger(...command)).stderr, /is limited to hr-\*/);
+  const get = ["letters", "get", command.at(-1)!];
+  assertMatch(
+    (await shop(...get)).stdout,
+    /payload_text: "2".*pipeline_id: shop-pushed.*stage_id: out.*no price/s,
+  );
+  for (
+    const [caller, reason] of [[viewer, /operator/], [
+      stranger,
+      /no stage holds/,
+    ]] as const
+  ) {
+    const { stdout, stderr } = await caller(...get);
+    assertEquals(stdout, "");
+    assertMatch(stderr, reason);
+  }
   assertEquals(sink.stored, [1]);
 
   assertMatch((await shop(...command)).stdout, /"out" is now a dead letter/);
@@ -154,6 +169,10 @@ async function recordInSidecar({ cluster, admin, as }: World): Promise<void> {
   const command = await advisedCommand(shop, id);
   assertStringIncludes((await shop("problems", id)).stdout, "sidecar shop-1");
   assertEquals(command[2], id);
+  const get = ["letters", "get", command.at(-1)!, "--bearer-token", shopToken];
+  const { stdout, stderr } = await ctl([...get, "--router", url]);
+  assertMatch(stdout, /payload_text: "2".*pipeline_id: shop-pod/s);
+  assertStringIncludes(stderr, `conveyor ${command.join(" ")}`);
   assertMatch((await shop(...command)).stdout, /is now a dead letter/);
   await pushed;
   const again = [...command, "--router", url, "--bearer-token", shopToken];

@@ -141,8 +141,9 @@ Deno.test("every method of every service answers through a follower and through 
       "/conveyor.checkpoint.CheckpointService/ResetSourceToTime",
       "/conveyor.checkpoint.CheckpointService/ResetSourceForSinks",
       ...Object.values(raft.methods).map(({ path }) => path),
-      // It answers only for a blocked record.
+      // These answer only for a blocked record.
       "/conveyor.router.DeadLetters/SetAside",
+      "/conveyor.router.DeadLetters/GetBlocked",
       // These answer only for a mirror, which needs the servers of the connector tests.
       "/conveyor.router.SourceAdmin/Verify",
       "/conveyor.router.SourceAdmin/Cutover",

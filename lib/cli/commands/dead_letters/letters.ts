@@ -7,7 +7,9 @@ import {
   notAccepted,
   quote,
 } from "../../../base/errors.ts";
+import { shellWord } from "../../../base/option_words.ts";
 import { msOf } from "../../../base/wire_time.ts";
+import { recordNameChars } from "../../../core/limits.ts";
 import type { Flags } from "../../arguments/flags.ts";
 import type {
   DeadLetter,
@@ -28,6 +30,8 @@ import { selectionOf, selective, untestedWarning } from "./selection.ts";
 const countType = schema.lookupType("conveyor.router.DeadLetterCount");
 /** Default of `--limit`. */
 const limitDefault = 100;
+/** The name of a blocked record. The id of a dead letter is longer. */
+const recordNameForm = new RegExp(`^[0-9a-f]{${recordNameChars}}$`);
 
 const letterColumns: readonly Column[] = [
   ["ID", "dead_letter_id"],
@@ -112,12 +116,28 @@ export async function get(call: Call): Promise<void> {
   if (id === undefined && !isFiltered) {
     throw notAccepted("letters get", "it needs an ID, or a filter");
   }
-  const letter = isFiltered
+  const letter = id !== undefined && recordNameForm.test(id)
+    ? await blocked(call, id)
+    : isFiltered
     ? await onlyMatch(call, selection)
     : await withId(call, id!);
   if (letter === undefined) return;
   const form: Form = letterForm(letter);
   call.show({ forms: form, table: () => rowsOf(letterColumns, [form]) });
+}
+
+async function blocked(
+  { session, note }: Call,
+  name: string,
+): Promise<DeadLetter> {
+  await using letters = await session.letters();
+  const letter = await letters.blocked(name);
+  note(
+    `This record blocks its stage. To make it a dead letter: conveyor letters set-aside ${
+      shellWord(letter.pipelineId)
+    } ${name}`,
+  );
+  return letter;
 }
 
 /** Undefined if a router that has failed may have it. */

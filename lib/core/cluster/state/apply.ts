@@ -72,6 +72,7 @@ const reducers: {
     watermarks.raise(command, at),
   saveCheckpoint: ({ checkpoints, services }, command, at) =>
     checkpoints.save(command, at, services),
+  deleteCheckpoint: ({ checkpoints }, command) => checkpoints.delete(command),
   registerSidecar: ({ sidecars }, command, at) =>
     sidecars.register(command, at),
   deregisterSidecar: ({ sidecars }, command) => sidecars.deregister(command),

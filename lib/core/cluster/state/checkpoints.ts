@@ -8,6 +8,7 @@ import { checkpointBytesMax, checkpointBytesTotalMax } from "../limits.ts";
 import type { PartitionOffsets } from "../../../../proto/messages/checkpoint.ts";
 import type {
   Checkpoint,
+  DeleteCheckpoint,
   SaveCheckpoint,
   SnapshotEntry,
 } from "../../../../proto/messages/state.ts";
@@ -103,6 +104,11 @@ export class Checkpoints implements Aggregate, CheckpointsView {
     });
   }
 
+  delete({ serviceId }: DeleteCheckpoint): Outcome {
+    this.#remove(serviceId);
+    return done([]);
+  }
+
   freeze(): SnapshotEntries {
     return this.#table.fork().map((checkpoint) => ({ checkpoint }));
   }
@@ -115,11 +121,18 @@ export class Checkpoints implements Aggregate, CheckpointsView {
 
   #put(checkpoint: Readonly<Checkpoint>): void {
     const { serviceId, serviceName } = checkpoint;
-    const before = this.#table.get(serviceId);
-    if (before) this.#byName.remove(before.serviceName, serviceId);
+    this.#remove(serviceId);
     this.#byName.add(serviceName, serviceId);
-    this.#bytes += bytesOf(checkpoint) - bytesOf(before);
+    this.#bytes += bytesOf(checkpoint);
     this.#table.set(serviceId, checkpoint);
+  }
+
+  #remove(serviceId: string): void {
+    const before = this.#table.get(serviceId);
+    if (before === undefined) return;
+    this.#byName.remove(before.serviceName, serviceId);
+    this.#bytes -= bytesOf(before);
+    this.#table.delete(serviceId);
   }
 }
 

@@ -66,6 +66,7 @@ const introduced: Levels = {
   "commitOffsets.holds": 1,
   "createPipeline.author": 3,
   "createPipeline.homes": 4,
+  deleteCheckpoint: 13,
   "deletePipeline.author": 3,
   "deletePipeline.gaps": 7,
   "finishRestore.keeps": 6,

@@ -7,6 +7,7 @@
  *   An operator sets it aside. No other record of the stage gets that name, not even a second copy of record 2.
  */
 import { createHash } from "node:crypto";
+import { recordNameChars } from "../../limits.ts";
 import type { CompiledStage } from "../../topology/types.ts";
 import type { Failure } from "../failure.ts";
 import type { CallingBatch } from "./next_call.ts";
@@ -15,8 +16,6 @@ import type { RecordRetries } from "./record_retries.ts";
 
 /** Failed attempts after which a record counts as blocked. An outage can cost a good record one or two. */
 const heldAfterAttempts = 3;
-/** Hex digits in the name of a held record. */
-const recordNameChars = 12;
 
 /** A record that holds up its lane. It describes one moment, so do not keep it. */
 export interface HeldRecord extends HeldFacts {

@@ -141,6 +141,8 @@ export const methodNames: Readonly<
       fields: { serviceId: "checkpoint", sourceOffsets: "name?" },
     },
     GetCheckpoint: { fields: { serviceId: "checkpoint" } },
+    ListCheckpoints: limitedByHandler,
+    DeleteCheckpoint: { fields: { serviceId: "checkpoint" } },
     CommitGroupOffset: {
       fields: { groupId: "name", sourceId: "name", serviceId: "serviceId?" },
     },
@@ -211,6 +213,7 @@ export const methodNames: Readonly<
     CancelReplay: { ...byFilter, shown: shown.cancelledReplay },
     Get: { shown: shown.deadLetter },
     SetAside: byPipeline,
+    GetBlocked: { ...limitedByHandler, shown: shown.failed },
     Keep: {
       fields: { "letters.pipelineId": "storedPipeline?" },
       refusal: refusalOfLetters,
@@ -288,6 +291,7 @@ export const methodNames: Readonly<
     },
     GetActivity: clusterWide,
     SetAsideHere: byStoredPipeline,
+    GetBlockedHere: clusterWide,
   },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: nameless },
   "grpc.reflection.v1alpha.ServerReflection": {

@@ -32,8 +32,10 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
       "CancelReplay",
       "Discard",
       "SetAside",
+      "GetBlocked",
       "Move",
     ],
+    "conveyor.sidecar.SidecarDataPlane": ["GetBlockedHere"],
     "conveyor.router.LetterSpares": ["ListSpares", "KeepSpares", "FindKnown"],
     "conveyor.backup.BackupService": [
       "CreateSnapshot",

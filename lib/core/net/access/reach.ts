@@ -46,7 +46,8 @@ export type NameKind =
 const progressForm = /^(.*) \(pipeline (.*)\)$/s;
 /** Follows the name of a source in the key of a cursor. */
 export const cursorEnding: RegExp = /\/(\d+\/(start\/|passed\/)?|rewind\/)$/;
-const routersKey = /^conveyor(-turns)?\//;
+/** The keys of the checkpoints in which routers keep their own state. */
+export const routersKey: RegExp = /^conveyor(-turns)?\//;
 
 /**
  * The names that one token reaches.

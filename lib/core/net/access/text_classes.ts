@@ -78,6 +78,7 @@ const fields: Readonly<Record<TextClass, Fields>> = {
     "grpc.health.v1.HealthListResponse": ["statuses"],
     "backup.SnapshotInfo": ["snapshotId"],
     "backup.StateMetadata": ["version"],
+    "checkpoint.CheckpointSummary": ["serviceId", "checkpointId"],
     "checkpoint.GetCheckpointResponse": ["checkpointId", "sourceOffsets"],
     "checkpoint.GetGroupOffsetsResponse": ["sourceOffsets"],
     "checkpoint.GetOffsetResponse": ["cursors"],

@@ -44,6 +44,7 @@ import {
   answerForSource,
   type OffsetQuestion,
 } from "./source_offsets_answer.ts";
+import { deleteCheckpoint, listCheckpoints } from "./service_checkpoints.ts";
 import { SourceResets } from "./source_resets.ts";
 import { isStageState } from "./stage_state.ts";
 
@@ -278,6 +279,19 @@ export class CheckpointHandler implements CheckpointHandlers {
     const createdAt = timestampOf(createdAtMs);
     return { found: true, checkpointId, data, sourceOffsets, createdAt };
   };
+
+  listCheckpoints: CheckpointHandlers["listCheckpoints"] = (_, context) =>
+    listCheckpoints(this.#replicated, context);
+
+  deleteCheckpoint: CheckpointHandlers["deleteCheckpoint"] = (
+    request,
+    context,
+  ) =>
+    deleteCheckpoint(
+      this.#replicated,
+      requiredString("service_id", request.serviceId),
+      context,
+    );
 
   getGroupOffsets: CheckpointHandlers["getGroupOffsets"] = async (
     { groupId, sourceId },

@@ -5,6 +5,8 @@
  */
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type {
+  DeadLetter,
+  GetBlockedRequest,
   SetAsideRequest,
   SetAsideResult,
 } from "../../../../proto/messages/dead_letters.ts";
@@ -28,6 +30,7 @@ import type { InboundBatch } from "../../../core/flow/acks/inbound_batch.ts";
 import { Rejection } from "../../../core/flow/acks/rejection.ts";
 import { progressName } from "../../../core/flow/admission/progress_name.ts";
 import type { Flow } from "../../../core/flow/front/flow.ts";
+import { blockedHere } from "../../dead_letters/blocked_here.ts";
 import { setAsideHere } from "../../dead_letters/set_aside_here.ts";
 import { audit } from "../audit.ts";
 import { batchIn, readable } from "./batch_in.ts";
@@ -120,6 +123,7 @@ interface DataPlaneMethods {
   readonly getHeldPartitions: SidecarDataPlaneMethods["getHeldPartitions"];
   readonly getActivity: SidecarDataPlaneMethods["getActivity"];
   readonly setAsideHere: SidecarDataPlaneMethods["setAsideHere"];
+  readonly getBlockedHere: SidecarDataPlaneMethods["getBlockedHere"];
 }
 
 /** SidecarDataPlane, for the gRPC server. */
@@ -132,6 +136,7 @@ export const dataPlaneService: Service<DataPlaneMethods> = {
     getHeldPartitions: sidecarDataService.methods.getHeldPartitions,
     getActivity: sidecarDataService.methods.getActivity,
     setAsideHere: sidecarDataService.methods.setAsideHere,
+    getBlockedHere: sidecarDataService.methods.getBlockedHere,
   },
 };
 
@@ -309,6 +314,12 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
     call: CallContext,
   ): Promise<MessageInit<GetActivityResponse>> {
     return await this.#parts.activity(request, call);
+  }
+
+  getBlockedHere(request: GetBlockedRequest, call: CallContext): DeadLetter {
+    this.#parts.pod?.requireRouter?.(call);
+    const name = requiredString("record_name", request.recordName);
+    return blockedHere(this.#parts.flow, name);
   }
 
   async setAsideHere(

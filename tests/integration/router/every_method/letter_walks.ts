@@ -75,6 +75,10 @@ export const letterWalks: readonly Walk[] = [
         pipelineId,
         recordName: "none",
       });
+      await here.refuses(Code.InvalidArgument, letters.getBlocked, {});
+      await here.refuses(Code.NotFound, letters.getBlocked, {
+        recordName: "none",
+      });
       await here.refuses(Code.InvalidArgument, letters.replay, {});
       await here.refuses(Code.InvalidArgument, letters.discard, {});
       const one = { deadLetterIds: ids.slice(0, 1) };

@@ -123,6 +123,18 @@ export const progressWalks: readonly Walk[] = [
     },
   },
   {
+    title: "a checkpoint is listed and deleted",
+    run: async (here, there, serviceId) => {
+      const { deleteCheckpoint: remove } = progress, request = { serviceId };
+      await here.answers(progress.saveCheckpoint, request);
+      await there.answers(progress.listCheckpoints, {});
+      await there.answers(remove, request, { deleted: true });
+      await here.answers(progress.getCheckpoint, request, { found: false });
+      await here.answers(remove, request, { deleted: false });
+      await here.refuses(Code.InvalidArgument, remove, {});
+    },
+  },
+  {
     title: "the progress of a pipeline before, during and after its life",
     run: async (here, there, pipelineId) => {
       const { getPipelineCheckpoints: get } = progress;

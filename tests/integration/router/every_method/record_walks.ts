@@ -192,6 +192,10 @@ export const recordWalks: readonly Walk[] = [
         stageId: "",
       });
       await here.refuses(Code.InvalidArgument, plane.setAsideHere, of);
+      await here.answers(plane.getBlockedHere, { recordName: "none" }, {
+        stageId: "",
+      });
+      await here.refuses(Code.InvalidArgument, plane.getBlockedHere, {});
       const { traceRecord } = traceService.methods;
       await here.answers(traceRecord, { sourceId: "nobody" }, { places: [] });
       await here.refuses(Code.InvalidArgument, traceRecord, {});

@@ -72,6 +72,7 @@ const answered: {
   },
   getPipeline: { request: { pipelineId }, answer: { found: false } },
   getCheckpoint: { request: { serviceId }, answer: { found: false } },
+  deleteCheckpoint: { request: { serviceId }, answer: { deleted: false } },
   deleteSnapshot: { request: { snapshotId }, answer: { success: false } },
   // Offsets are not registered first, so a source without commits has none.
   getSourceOffset: { request: { sourceId }, answer: { offsets: {} } },
@@ -90,7 +91,7 @@ const answered: {
 const others = [
   ...["register", "listServices", "watchServices"],
   ...["commitOffset", "holdOffset", "reportWatermark", "saveCheckpoint"],
-  ...["registerSidecar", "noteTurn"],
+  ...["listCheckpoints", "registerSidecar", "noteTurn"],
   ...["createPipeline", "listPipelines", "getClusterStatus"],
   ...["createSnapshot", "uploadSnapshot", "listSnapshots", "getStateMetadata"],
 ];

@@ -7,6 +7,7 @@ import { servedPaths } from "../../../../fixtures/net/role_tokens.ts";
 const open = [
   /\/(Delete|Enable|Disable)Pipeline$/,
   /\/(ResetSource\w+|SkipRefusedRecords|AcceptGaps|Recopy|Trigger)$/,
+  /\/(ListCheckpoints|DeleteCheckpoint)$/,
   /\/(ReadIndex|RenewLeases|PromoteLearner)$/,
   /\/(GetGroupCalls|GetPendingRecords)$/,
   // These have their own checks of the caller.
