@@ -70,6 +70,16 @@ export const bufferMutants: readonly Mutant[] = [
     filter: "a restore waits",
   },
   {
+    name: "a drain deletes kept records without a confirmation",
+    edits: [{
+      file: "lib/router/handlers/admin/edits/pipeline_edits.ts",
+      from: "kept && !call.metadata[confirmedKey]",
+      to: "false",
+    }],
+    job: "integration/disk/commands",
+    filter: "only after a confirmation",
+  },
+  {
     name: "disk buffer outlives its pipeline after a kill",
     edits: [{
       file: "lib/router/hosting/stages/hosted_lifecycle.ts",

@@ -52,7 +52,10 @@ export const pipelineCommands: readonly Command[] = [
         help: "with --diff: show stages and edges in their short forms",
       },
       { name: "prune", help: "remove all pipelines that are not in the files" },
-      { name: "yes", help: "prune without asking" },
+      {
+        name: "yes",
+        help: "prune without asking, and let a drain delete kept records",
+      },
     ],
     run: late("./commands/pipelines/apply", "apply"),
   },
@@ -78,6 +81,7 @@ export const pipelineCommands: readonly Command[] = [
     name: "rollback",
     words: ["ID", "[VERSION]"],
     help: "apply an earlier version of a pipeline (default: the previous one)",
+    flags: [{ name: "yes", help: "let a drain delete kept records" }],
     run: late("./commands/pipelines/history", "rollback"),
   },
   {

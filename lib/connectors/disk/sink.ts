@@ -34,12 +34,11 @@ export const driver: SinkDriver<DiskOptions> = {
     );
   },
   open: (options, stage) => new DiskWriter(options, stage),
-  holds: (options, stage) =>
-    BufferFile.lend(
-      options,
-      stage,
-      (file) => file.exists ? heldIn(file, options) : undefined,
-    ),
+  holds: (options, stage, cursors) =>
+    BufferFile.lend(options, stage, (file) => {
+      if (!file.exists) return undefined;
+      return options.keep && !cursors ? keptIn(file) : heldIn(file, options);
+    }),
   exists: (options, stage) =>
     BufferFile.lend(options, stage, (file) => file.exists),
   remove: (options, stage) =>
@@ -48,19 +47,26 @@ export const driver: SinkDriver<DiskOptions> = {
 
 /** A drain is over when the settled records are gone too. In other partitions, a reset would send them out of order. */
 function heldIn(file: BufferFile, { drain }: DiskOptions): string | undefined {
-  const countFrom = (start: "settled" | "trimmed"): number =>
-    file.readSettled(({ head }) =>
-      head.logs.reduce((sum, log) => sum + log.end - log[start], 0)
-    );
-  const unsettled = countFrom("settled");
+  const unsettled = countFrom(file, "settled");
   if (unsettled > 0) return `the buffer holds ${plural(unsettled, "record")}`;
   if (!drain) return undefined;
   file.tidy();
-  const kept = countFrom("trimmed");
+  const kept = countFrom(file, "trimmed");
   if (kept === 0) return undefined;
   return `the buffer holds ${
     plural(kept, "settled record")
   }, which it deletes while the pipeline is enabled`;
+}
+
+function keptIn(file: BufferFile): string | undefined {
+  const kept = countFrom(file, "trimmed");
+  return kept > 0 ? `the buffer keeps ${plural(kept, "record")}` : undefined;
+}
+
+function countFrom(file: BufferFile, start: "settled" | "trimmed"): number {
+  return file.readSettled(({ head }) =>
+    head.logs.reduce((sum, log) => sum + log.end - log[start], 0)
+  );
 }
 
 class DiskWriter implements Writer {

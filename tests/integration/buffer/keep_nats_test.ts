@@ -67,7 +67,12 @@ testOrSkip(
 
     assertMatch(await shop.ctl("gaps shop -o json"), /^\[\]/);
     Object.assign(jetstream, { drain: true });
-    await shop.apply();
+    const file = `${cluster.folder}/shop.yaml`;
+    assertMatch(
+      await shop.apply({ code: 1 }),
+      /holds \d+ bytes of records.*--yes/,
+    );
+    await shop.ctl(`apply -f ${file} --yes`);
     await until(async () => (await nats.state("shop")).messages === 0);
   },
 );

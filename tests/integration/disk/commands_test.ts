@@ -46,7 +46,11 @@ Deno.test("an edit removes only a drained buffer, with its file, and a later buf
   await router.apply(shop.file({ disk: { drain: true } }));
   assertMatch((await router.tryApply(plain)).stderr, /holds 5 records/);
   await shop.start();
-  await until(async () => (await router.tryApply(plain)).code === 0);
+  await until(async () => {
+    const { code, stderr } = await router.tryApply(plain);
+    assert(!stderr.includes("left behind"), stderr);
+    return code === 0;
+  });
   await shop.push(router.url, 5);
   assert(!existsSync(file));
 
@@ -54,6 +58,49 @@ Deno.test("an edit removes only a drained buffer, with its file, and a later buf
   await shop.push(router.url, 5);
   await shop.delivered();
   assertEquals((await router.ctl("gaps", "-o", "json")).stdout.trim(), "[]");
+});
+
+Deno.test("a drain deletes kept records only after a confirmation, and apply names them", async () => {
+  await using shop = await new Shop().start();
+  await using router = await EmbeddedRouter.start();
+  const keeping = shop.file({ disk: { keep: "7d" } });
+  const draining = shop.file({ disk: { keep: "7d", drain: true } });
+  await router.apply(keeping);
+  // An empty buffer loses nothing.
+  await router.apply(draining);
+  await router.apply(keeping);
+  await shop.push(router.url, 5);
+  await shop.delivered();
+
+  const named = /the buffer keeps 5 records\. The drain deletes them/;
+  assertMatch(
+    (await router.tryApply(shop.file(null))).stderr,
+    /deletes what "keep"/,
+  );
+  const refused = [
+    await router.tryApply(draining),
+    await router.ctl("rollback", "orders"),
+  ];
+  for (const { code, stderr } of refused) {
+    assertEquals(code, 64, stderr);
+    assertMatch(stderr, named);
+    assertMatch(stderr, /--yes, or remove "keep"/);
+  }
+  const diff = await router.ctl("apply", "-f", "pipeline.yaml", "--diff");
+  assertMatch(diff.stderr, named);
+  shop.arrived.clear();
+  await router.ctl("offsets", "reset", "orders/in", "--to=earliest", "--yes");
+  await shop.delivered();
+
+  const confirmed = await router.ctl("rollback", "orders", "--yes");
+  assertEquals(confirmed.code, 0, confirmed.stderr);
+  assertMatch(confirmed.stderr, named);
+
+  await router.apply(keeping);
+  await shop.push(router.url, 1);
+  const unkept = await router.tryApply(shop.file({ disk: { drain: true } }));
+  assertEquals(unkept.code, 0, unkept.stderr);
+  assertMatch(unkept.stderr, /The drain deletes them/);
 });
 
 Deno.test("other partitions wait until a drain has deleted the kept records", async () => {
@@ -67,7 +114,8 @@ Deno.test("other partitions wait until a drain has deleted the kept records", as
   await shop.push(router.url, 120, 100_000);
   await shop.delivered();
   await router.ctl("disable", "orders", "--drain");
-  await router.apply(fileWith({ drain: true }, false));
+  await router.tryApply(fileWith({ drain: true }, false));
+  await router.ctl("apply", "-f", "pipeline.yaml", "--yes");
   const wider = fileWith({ partitions: 4 }, true);
   assertMatch((await router.tryApply(wider)).stderr, /settled rec.*enabled/);
   await router.ctl("enable", "orders");

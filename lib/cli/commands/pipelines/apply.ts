@@ -27,9 +27,6 @@ export async function apply(call: Call): Promise<void> {
   const [isDry, isDiff, isPrune] = ["dry-run", "diff", "prune"].map(
     flags.isSet,
   );
-  if (flags.isSet("yes") && !isPrune) {
-    throw notAccepted("--yes", "it needs --prune");
-  }
   if (flags.isSet("short") && !isDiff) {
     throw notAccepted("--short", "it needs --diff");
   }

@@ -12,6 +12,7 @@ import type {
 } from "../../../pipelines/apply/admin_client.ts";
 import { writeForm } from "../../../../clients/forms/write_form.ts";
 import type { ChangePipelineOptions } from "../../../../clients/pipeline_init.ts";
+import { confirmedKey } from "../../../core/net/confirmed.ts";
 import type { Call } from "../../command.ts";
 import {
   pipelineType,
@@ -57,9 +58,12 @@ export async function remove(call: Call): Promise<void> {
 }
 
 /** Connectors ask their servers during a change, which takes time and can give warnings. */
-export function changeOptions({ session, note }: Call): ChangePipelineOptions {
+export function changeOptions(
+  { session, note, flags }: Call,
+): ChangePipelineOptions {
   return {
     ...session.patient,
+    ...flags.isSet("yes") && { metadata: { [confirmedKey]: "true" } },
     onWarning: (warning) => note(`Warning: ${warning}`),
   };
 }

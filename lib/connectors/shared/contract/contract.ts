@@ -252,7 +252,7 @@ export interface Lifecycle<Options> {
     stage: StageContext,
     cursor: string | undefined,
   ): Promise<Unread | undefined>;
-  /** Describes the records that `remove` would destroy. `delete` then needs `--force`. A buffer with `keep` gets its reader's cursors. */
+  /** Describes the records that `remove` would destroy. `delete` then needs `--force`. A buffer with `keep` gets its reader's cursors. Without them, it describes its settled records too. */
   holds?(
     options: Options,
     stage: StageContext,

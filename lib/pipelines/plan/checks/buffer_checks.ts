@@ -107,6 +107,31 @@ export function needsEmptyBuffer(before: Plan, after: Plan): boolean {
   return bufferFaults.none && !!buffer?.drain && !!layoutChange(before, after);
 }
 
+/** True if the update begins a drain of a buffer that keeps settled records. */
+export function drainsKept(before: Plan, after: Plan): boolean {
+  const old = before.reading.buffer;
+  return !!old?.keep && !old.drain && !!after.reading.buffer?.drain;
+}
+
+/** What a drain does to the records that `kept` describes. */
+export function drainLoss(kept: string): string {
+  return `${kept}. The drain deletes them for good once they are settled, so "offsets reset" cannot send them again`;
+}
+
+/** An edit that also removes `keep` says by itself that the records may go. */
+export function drainFaults(
+  after: Plan,
+  kept: string,
+): readonly FieldViolation[] {
+  if (!after.reading.buffer!.keep) return [];
+  return [{
+    field: "buffer",
+    description: `needs a confirmation for "drain": ${
+      drainLoss(kept)
+    }. Confirm with --yes, or remove "keep" in the same edit`,
+  }];
+}
+
 /**
  * Refuses an update that would leave buffered records unread or out of order. An empty buffer is not
  * enough, because sources can write to it until the update has reached every router. So it must also
@@ -128,8 +153,9 @@ export function bufferUpdateFaults(
   const drops = before.stages.some(({ facts }) => facts.holdsLog)
     ? ", which also drops the unread changes of the replication slot"
     : "";
+  const deletes = buffer!.keep ? ', which deletes what "keep" holds' : "";
   const advice = held === undefined
-    ? 'first apply the present pipeline with "drain: true" on its buffer'
+    ? `first apply the present pipeline with "drain: true" on its buffer${deletes}`
     : `${held}; try again when it is empty`;
   return [{
     field: "buffer",

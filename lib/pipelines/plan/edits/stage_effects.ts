@@ -60,10 +60,12 @@ export function stageEffects(
   });
 }
 
-/** Names what the stages of `before` have created on their servers, and `plan` no longer uses. */
+/** Names what the stages of `before` have created on their servers, and `plan` no longer uses. A router removes its own file. */
 export function unusedEffects(before: Plan, plan: Plan): readonly Effect[] {
-  return before.running.stages.flatMap(({ facts: { creates, ifUnused } }) =>
-    creates && !plan.created.includes(creates)
+  return before.running.stages.flatMap((
+    { facts: { creates, ifUnused, isInDataDir } },
+  ) =>
+    creates && !isInDataDir && !plan.created.includes(creates)
       ? [{
         text: `The pipeline no longer uses ${creates}, which is left behind`,
         advice: ifUnused ?? "Remove it from its server",

@@ -18,6 +18,7 @@ import { recopyWayOut } from "../../../connectors/shared/mirror/options.ts";
 import {
   bufferClusterFaults,
   bufferUpdateFaults,
+  drainsKept,
   hasLocalBuffer,
   needsEmptyBuffer,
 } from "../../../pipelines/plan/checks/buffer_checks.ts";
@@ -103,6 +104,23 @@ export class HostedLifecycle {
       ? await this.holds(before, reasonOf)
       : [];
     return bufferUpdateFaults(before, plan, held);
+  }
+
+  /** Describes the kept records that an update would delete by a drain. Undefined if there are none. */
+  async drainedRecords(
+    before: Plan,
+    plan: Plan,
+    reasonOf = messageOf,
+  ): Promise<string | undefined> {
+    if (!drainsKept(before, plan)) return undefined;
+    const [kept] = await this.#eachCreator(
+      before,
+      (stage, created) =>
+        placedStep(this.#host, before, stage, "holds", undefined)
+          .catch((error) => `${created} may keep records (${reasonOf(error)})`),
+      writesBuffer,
+    );
+    return kept;
   }
 
   /** Lets each source whose options change prepare its server. A failure is left to the running source. */

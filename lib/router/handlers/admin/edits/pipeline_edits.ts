@@ -7,11 +7,16 @@ import {
   type FieldViolation,
   quote,
 } from "../../../../base/errors.ts";
+import { confirmedKey } from "../../../../core/net/confirmed.ts";
 import type { HostedLifecycle } from "../../../hosting/stages/hosted_lifecycle.ts";
 import type { ReplicatedState } from "../../../../core/cluster/consensus/replicated_state.ts";
 import { hostedCount } from "../../../../core/cluster/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../../../core/cluster/state/pipelines.ts";
 import type { CallContext } from "../../../../core/net/rpc/handler.ts";
+import {
+  drainFaults,
+  drainLoss,
+} from "../../../../pipelines/plan/checks/buffer_checks.ts";
 import { type Edit, editOf } from "../../../../pipelines/plan/edits/edit.ts";
 import type { Plan } from "../../../../pipelines/plan/plan.ts";
 import { sharingSink } from "../../../../pipelines/plan/related_plans.ts";
@@ -112,6 +117,10 @@ export class PipelineEdits {
     );
     const review = await this.#review(edit, pipelines);
     refuse(written.config, review.faults);
+    const kept = before && await this.#hosted.drainedRecords(before, plan);
+    if (kept && !call.metadata[confirmedKey]) {
+      refuse(written.config, drainFaults(plan, kept));
+    }
     if (before && action === "update") await this.#hosted.update(plan, before);
     const { config } = plan;
     const waits = before && config.enabled
@@ -146,6 +155,7 @@ export class PipelineEdits {
         return [
           ...[...checked.warnings, ...late].map(text),
           ...review.lines,
+          ...kept ? [drainLine(kept)] : [],
           ...waits,
         ];
       },
@@ -164,9 +174,14 @@ export class PipelineEdits {
       );
     if (faults.length > 0) return faults.map(refusalLine);
     const review = await this.#review(edit);
-    return review.faults.length > 0
-      ? review.faults.map(refusalLine)
-      : review.lines;
+    if (review.faults.length > 0) return review.faults.map(refusalLine);
+    const kept = edit.before &&
+      await this.#hosted.drainedRecords(
+        edit.before,
+        edit.plan,
+        unquotedFailure,
+      );
+    return [...review.lines, ...kept ? [drainLine(kept)] : []];
   }
 
   /** Waits for the sources of a pipeline that was enabled. */
@@ -199,6 +214,10 @@ export class PipelineEdits {
 /** A viewer may ask for a preview, so a preview quotes no server. */
 function unquotedFailure(): string {
   return "its server fails";
+}
+
+function drainLine(kept: string): string {
+  return `The edit sets "drain", and ${drainLoss(kept)}`;
 }
 
 function refusalLine({ field, description }: FieldViolation): string {
