@@ -52,8 +52,8 @@ import { optionNames, refuseUnknownOptions } from "../base/unknown_options.ts";
 export interface PodService {
   /** Name by which pipelines select it. */
   readonly name: string;
-  /** Its type; `any` for a lookup, or if it is not known. @default "any" */
-  readonly type?: "source" | "transform" | "sink" | "any";
+  /** Its type; `any` if it is not known. @default "any" */
+  readonly type?: "source" | "transform" | "sink" | "lookup" | "any";
   /**
    * URL for calls of the sidecar: `http://localhost:50061`. A source with a URL is pulled, as a
    * `conveyor.source.SourceService`. A source without one pushes.
@@ -337,6 +337,8 @@ const types = {
   source: ServiceType.Source,
   transform: ServiceType.Transform,
   sink: ServiceType.Sink,
+  // The contract of sidecars has no type for a lookup, but a trait.
+  lookup: ServiceType.Unspecified,
   any: ServiceType.Unspecified,
 } as const;
 
@@ -370,6 +372,7 @@ function podServices(services: readonly PodService[]): KnownService[] {
     return {
       serviceName: requiredString(`${field}.name`, name),
       serviceType: types[type],
+      ...type === "lookup" && { isLookup: true },
       // A source that pushes has no URL, but the cluster requires a text here.
       localEndpoint: url ?? "push",
       exactlyOnce: exactlyOnceOf(field, type, exactlyOnce),

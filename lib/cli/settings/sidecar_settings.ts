@@ -141,8 +141,8 @@ export const sidecarSettings: readonly Setting[] = [
     option: "services",
     rule: { kind: "list", form: serviceForm },
     help:
-      "services of the pod as name=type@url. Types: source, transform, sink, and any " +
-      "for a lookup. A source that pushes is name=source. A sink that drops repeats is " +
+      "services of the pod as name=type@url. Types: source, transform, sink, lookup, " +
+      "and any. A source that pushes is name=source. A sink that drops repeats is " +
       "name=sink+exactly_once@url. +label:name=value, +group:id and +version:text can follow a type too",
   },
   {

@@ -35,7 +35,7 @@ for (
     {
       env: { ...pod, LOCAL_SERVICES: "enrich=door@x:1" },
       says:
-        '"LOCAL_SERVICES": must be one of source, transform, sink, any, found "door"',
+        '"LOCAL_SERVICES": must be one of source, transform, sink, lookup, any, found "door"',
     },
     {
       env: { ...pod, LOCAL_SERVICES: "enrich=transform" },
