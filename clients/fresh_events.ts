@@ -31,17 +31,22 @@ export class FreshEvents {
     this.#partition = freshPartition;
   }
 
-  /** The records have their keys. */
+  /** The records have their keys. Only a retry can have a number. */
   async push(
     records: readonly MessageInit<Record>[],
     kind: PushKind = "keyed",
+    series?: number,
   ): Promise<readonly RecordOutcome[]> {
     const partition = this.#partition;
     const numbered = records.map((record) => ({
       ...record,
-      id: { ...record.id, partition, sequenceNumber: this.#next++ },
+      id: {
+        ...record.id,
+        partition,
+        sequenceNumber: record.id?.sequenceNumber ?? this.#next++,
+      },
     }));
-    const outcomes = await this.#connection.push(numbered, kind);
+    const outcomes = await this.#connection.push(numbered, kind, series);
     const rejected = outcomes.filter(isRejected);
     if (rejected.length > 0) {
       await this.#connection.giveUp(rejected.map(({ id }) => id));

@@ -61,9 +61,10 @@ export class PushConnection {
   push(
     records: readonly MessageInit<Record>[],
     kind?: PushKind,
+    series?: number,
   ): Promise<readonly RecordOutcome[]> {
     this.#parts.signal.throwIfAborted();
-    return this.#sent(this.#parts.ledger.add(records, kind));
+    return this.#sent(this.#parts.ledger.add(records, kind, series));
   }
 
   giveUp(ids: readonly MessageInit<RecordId>[]): Promise<void> {

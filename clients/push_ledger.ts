@@ -4,7 +4,7 @@
  */
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
 import { PassingMap } from "../lib/base/passing_map.ts";
-import { batchIdOf } from "../lib/core/records/drawn_keys.ts";
+import { batchIdOf } from "../lib/core/records/batch_marks.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
@@ -49,8 +49,8 @@ export interface PushBatch {
   readonly awaitedAcks?: number;
 }
 
-/** Fresh events have idempotency keys that the client has drawn, or some of their own. */
-export type PushKind = "numbered" | "drawn" | "keyed";
+/** Fresh events have idempotency keys that the client has drawn, or some of their own. Retried ones have old numbers. */
+export type PushKind = "numbered" | "drawn" | "keyed" | "retried";
 
 /** Skipped records, until the router confirms that it knows. */
 interface GivenUp {
@@ -72,6 +72,8 @@ interface Push {
   readonly number: number;
   readonly records: readonly MessageInit<Record>[];
   readonly kind: PushKind;
+  /** As in `BatchMarks`. A push that fits into one batch needs none of its own. */
+  series: number | undefined;
   readonly outcomes: RecordOutcome[];
   readonly states: State[];
   /** All records before this index are sent. */
@@ -141,10 +143,16 @@ export class PushLedger {
     return this.#sent?.unansweredAmong(this.#unsettled()) ?? [];
   }
 
+  /** A number for pushes that must not pass each other after a rejection. */
+  newSeries(): number {
+    return this.#pushCount++;
+  }
+
   /** Adds records. Resolves with their results, in order. */
   add(
     records: readonly MessageInit<Record>[],
     kind: PushKind = "numbered",
+    series?: number,
   ): Promise<readonly RecordOutcome[]> {
     if (records.length === 0) return Promise.resolve([]);
     const { promise, resolve, reject } = Promise.withResolvers<
@@ -155,6 +163,7 @@ export class PushLedger {
       number: this.#pushCount++,
       records,
       kind,
+      series,
       outcomes: new Array<RecordOutcome>(records.length),
       states: records.map(() => State.Unsent),
       from: 0,
@@ -225,8 +234,11 @@ export class PushLedger {
     );
     if (!this.hasUnsent) this.#onAllSent();
     if (batch.left === 0) return this.next(max, bytesMax, sharedMax);
-    const isDrawn = batch.pushes.every(({ kind }) => kind === "drawn");
-    const batchId = batchIdOf(++this.#count, isDrawn);
+    const batchId = batchIdOf(++this.#count, {
+      isDrawn: batch.pushes.every(({ kind }) => kind === "drawn"),
+      hasOldNumbers: batch.pushes.some(({ kind }) => kind === "retried"),
+      series: batch.pushes[0]!.series,
+    });
     this.#batches.set(batchId, batch);
     return { batchId, records: batch.records };
   }
@@ -242,6 +254,8 @@ export class PushLedger {
       if (
         batch.left > 0 && !fits(push, max - batch.left, sharedBytes - bytes)
       ) break;
+      const { series } = batch.pushes[0] ?? push;
+      if (push.series !== undefined && push.series !== series) break;
       for (; push.from < push.records.length && batch.left < max; push.from++) {
         if (push.states[push.from] !== State.Unsent) continue;
         const record = push.records[push.from]!;
@@ -254,7 +268,10 @@ export class PushLedger {
         batch.places.push(push.from);
         batch.left++;
       }
-      if (push.from < push.records.length) break;
+      if (push.from < push.records.length) {
+        push.series ??= push.number;
+        break;
+      }
       ended++;
     }
     this.#unsent.splice(0, ended);

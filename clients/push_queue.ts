@@ -28,6 +28,8 @@ type Outcomes = readonly RecordOutcome[];
 export interface PushedRecords {
   readonly records: readonly MessageInit<Record>[];
   readonly areFresh: boolean;
+  /** As in `BatchMarks`. Defined for the batches of `pushAll`. */
+  readonly series?: number | undefined;
   /** Called if the caller leaves after the stream has got the records. Defined only for fresh events with their own keys. */
   readonly onLeft?: (sent: Promise<Outcomes>) => void;
 }

@@ -2,7 +2,8 @@
  * Recognises the retry of a fresh event whose caller has left. The router cannot see that, because the stream stays open.
  *
  * Example: the sink is down, and a push of "order-17" times out after the client has sent it. The next push of that
- * event sends nothing, and waits for the ack of the first. If that ack has come meanwhile, the push resolves at once.
+ * event sends nothing, and waits for the ack of the first. If that ack has come meanwhile, the push sends the event
+ * under its first number. The router drops it, unless a reset, a restore or a new pipeline has come between.
  */
 import { systemClock } from "../lib/base/clock.ts";
 import { crc32c } from "../lib/base/crc32c.ts";
@@ -32,7 +33,8 @@ export class PushRetries {
   readonly #queue: Pick<PushQueue, "add">;
   /** By their digests. */
   readonly #open = new PassingMap<string, OpenEvent>();
-  readonly #settled = new LeftKeys<string>(systemClock);
+  /** The numbers of settled events, by their digests. */
+  readonly #settled = new LeftKeys<string, bigint>(systemClock);
   /** The hashes of the keys of both. They spare the digest for most events. */
   readonly #hashes = new LeftKeys<number>(systemClock);
 
@@ -40,30 +42,42 @@ export class PushRetries {
     this.#queue = queue;
   }
 
-  /** Pushes the events that are no retries, and resolves with the outcomes of all. */
-  push(events: readonly Event[], options: PushOptions): Promise<Outcomes> {
+  /** Pushes the events that are not in flight, and resolves with the outcomes of all. */
+  push(
+    events: readonly Event[],
+    options: PushOptions,
+    series?: number,
+  ): Promise<Outcomes> {
     this.#settled.prune();
     const mayBeRetry = this.#hashes.prune() && !abortOf(options) &&
       events.some((event) => this.#hashes.has(hashOf(event)));
     return mayBeRetry
-      ? this.#retry(events, options)
-      : this.#send(events, options);
+      ? this.#retry(events, options, series)
+      : this.#send(events, options, series);
   }
 
-  #send(records: readonly Event[], options: PushOptions): Promise<Outcomes> {
+  #send(
+    records: readonly Event[],
+    options: PushOptions,
+    series?: number,
+  ): Promise<Outcomes> {
     const onLeft = (sent: Promise<Outcomes>) => this.#follow(records, sent);
-    return this.#queue.add({ records, areFresh: true, onLeft }, options);
+    return this.#queue.add(
+      { records, areFresh: true, series, onLeft },
+      options,
+    );
   }
 
   async #retry(
     events: readonly Event[],
     options: PushOptions,
+    series?: number,
   ): Promise<Outcomes> {
     const digests = events.map(digestOf);
     const outcomes = new Array<RecordOutcome>(events.length);
     const waiters = new Map<Set<Waiter>, Waiter>();
     const waits: Promise<unknown>[] = [];
-    const unknown: number[] = [];
+    const unsent: number[] = [];
     for (const [at, digest] of digests.entries()) {
       const open = this.#open.get(digest);
       if (open) {
@@ -73,16 +87,19 @@ export class PushRetries {
         waits.push(waiter.promise.then((all) => {
           outcomes[at] = all[open.place]!;
         }));
-      } else if (this.#settled.has(digest)) {
-        const id = events[at]!.id!;
-        outcomes[at] = { id, status: AckStatus.Accepted, error: "" };
-      } else unknown.push(at);
+      } else unsent.push(at);
     }
-    if (unknown.length > 0) {
-      const sent = this.#send(unknown.map((at) => events[at]!), options);
-      waits.push(sent.then((all) => {
-        for (const [place, at] of unknown.entries()) outcomes[at] = all[place]!;
-      }));
+    if (unsent.length > 0) {
+      const numbered = unsent.map((at) =>
+        withNumber(events[at]!, this.#settled.get(digests[at]!))
+      );
+      waits.push(
+        this.#send(numbered, options, series).then((all) => {
+          for (const [place, at] of unsent.entries()) {
+            outcomes[at] = asRetry(all[place]!);
+          }
+        }),
+      );
     }
     const endWait = limitWait(options, (reason) => {
       for (const { reject } of waiters.values()) reject(reason);
@@ -130,9 +147,21 @@ export class PushRetries {
   ): void {
     for (const [at, outcome] of outcomes.entries()) {
       this.#hashes.add(hashes[at]!);
-      if (outcome && !isRejected(outcome)) this.#settled.add(digests[at]!);
+      if (outcome && !isRejected(outcome)) {
+        this.#settled.add(digests[at]!, outcome.id.sequenceNumber);
+      }
     }
   }
+}
+
+/** A retry is accepted, whether the router knows it by its number or by its key. */
+function asRetry(outcome: RecordOutcome): RecordOutcome {
+  if (isRejected(outcome)) return outcome;
+  return { ...outcome, status: AckStatus.Accepted };
+}
+
+function withNumber(event: Event, sequenceNumber: bigint | undefined): Event {
+  return { ...event, id: { ...event.id, sequenceNumber } };
 }
 
 function hashOf({ id }: Event): number {

@@ -116,6 +116,8 @@ export class SourceClient implements AsyncDisposable {
   readonly #queue = new PushQueue((pushed) => this.#send(pushed));
   readonly #retries = new PushRetries(this.#queue);
   readonly #fresh: FreshEvents;
+  /** For the batches of `pushAll`, on their way through `push`. */
+  readonly #series = new WeakMap<object, number>();
   readonly #closing = new AbortController();
   /** The calls whose callers wait. */
   #openCalls = 0;
@@ -245,17 +247,20 @@ export class SourceClient implements AsyncDisposable {
     const pushed = checkedRecords(withPayloads(records), this.sourceId);
     const mayBeRetried = pushed.areFresh &&
       records.some(({ id }) => id?.idempotencyKey);
+    const series = this.#series.get(records);
     const settled = mayBeRetried
-      ? this.#retries.push(pushed.records, options)
-      : this.#queue.add(pushed, options);
+      ? this.#retries.push(pushed.records, options, series)
+      : this.#queue.add({ ...pushed, series }, options);
     return settled.then((outcomes) => requireSettled(pushed.records, outcomes));
   }
 
   #send(
-    { records, areFresh, onLeft }: PushedRecords,
+    { records, areFresh, series, onLeft }: PushedRecords,
   ): Promise<readonly RecordOutcome[]> {
-    if (!areFresh) return this.#connection.push(records);
-    return this.#fresh.push(records, onLeft ? "keyed" : "drawn");
+    if (!areFresh) return this.#connection.push(records, "numbered", series);
+    if (!onLeft) return this.#fresh.push(records, "drawn", series);
+    const isRetry = records.some(({ id }) => id!.sequenceNumber !== undefined);
+    return this.#fresh.push(records, isRetry ? "retried" : "keyed", series);
   }
 
   /** Runs a call for which `drain` waits. */
@@ -297,11 +302,14 @@ export class SourceClient implements AsyncDisposable {
       const { onOutcome } = requiredObject("options", options);
       refuseUnknownOptions("pushAll", options, ["onOutcome"]);
       if (onOutcome !== undefined) requiredFunction("onOutcome", onOutcome);
+      const series = this.#ledger.newSeries();
       const client: BatchPush = {
         window: new PushWindow(ackWaitsOf(this)),
         // A subclass sees each batch in `push`, but that refuses while the client drains.
-        push: (batch) =>
-          this.#drained ? this.#push(batch, {}) : this.push(batch),
+        push: (batch) => {
+          this.#series.set(batch, series);
+          return this.#drained ? this.#push(batch, {}) : this.push(batch);
+        },
         addedBytes: () => this.#queue.addedBytes,
       };
       return pushBatches(client, records, onOutcome);

@@ -10,10 +10,10 @@ export const leftKeyMs = 10 * 60_000;
 /** So many of those records are remembered, and at most twice as many. The retry of an older one is delivered. */
 export const leftKeysMax = 50_000;
 
-export class LeftKeys<Key extends string | number> {
+export class LeftKeys<Key extends string | number, Value = undefined> {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  #older: Set<Key> = new Set();
-  #newer: Set<Key> = new Set();
+  #older: Map<Key, Value | undefined> = new Map();
+  #newer: Map<Key, Value | undefined> = new Map();
   #newerSinceMs = 0;
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
@@ -25,7 +25,7 @@ export class LeftKeys<Key extends string | number> {
     if (this.#older.size + this.#newer.size === 0) return false;
     const ageMs = this.#clock.monotonicMs() - this.#newerSinceMs;
     if (ageMs >= leftKeyMs) this.#turn(this.#newerSinceMs + leftKeyMs);
-    if (ageMs >= 2 * leftKeyMs) this.#older = new Set();
+    if (ageMs >= 2 * leftKeyMs) this.#older = new Map();
     return this.#older.size + this.#newer.size > 0;
   }
 
@@ -33,17 +33,21 @@ export class LeftKeys<Key extends string | number> {
     return this.#newer.has(key) || this.#older.has(key);
   }
 
-  add(key: Key): void {
+  get(key: Key): Value | undefined {
+    return this.#newer.get(key) ?? this.#older.get(key);
+  }
+
+  add(key: Key, value?: Value): void {
     if (!this.prune() || this.#newer.size === leftKeysMax) {
       this.#turn(this.#clock.monotonicMs());
     }
-    this.#newer.add(key);
+    this.#newer.set(key, value);
     invariant(this.#newer.size <= leftKeysMax, "too many keys are remembered");
   }
 
   #turn(sinceMs: number): void {
     this.#older = this.#newer;
-    this.#newer = new Set();
+    this.#newer = new Map();
     this.#newerSinceMs = sinceMs;
   }
 }

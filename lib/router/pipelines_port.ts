@@ -52,6 +52,7 @@ export function pipelinesPort(
       hosted.remove(pipelineId);
       flow.giveUpPipeline(pipelineId);
       flow.forgetCounters(pipelineId);
+      flow.forgetRetries(pipelineId);
     },
     servicesChanged: (names) => {
       directory.changed(names);
@@ -59,7 +60,10 @@ export function pipelinesPort(
       pulls.servicesChanged();
     },
     positionChanged: (...partition) => flow.positionChanged(...partition),
-    positionsChanged: () => flow.positionsChanged(),
+    positionsChanged: () => {
+      for (const source of hosted.sources()) source.forgetRetries();
+      flow.positionsChanged();
+    },
     skipRefused: (...partition) => flow.skipRefused(...partition),
     checkpointSaved: (serviceId) => {
       pulls.checkpointSaved(serviceId);

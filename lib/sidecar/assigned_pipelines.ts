@@ -45,6 +45,7 @@ export type PipelineRunner = Pick<
   | "finishPipeline"
   | "removePipeline"
   | "giveUpPipeline"
+  | "forgetRetries"
   | "servicesChanged"
 >;
 
@@ -221,6 +222,7 @@ export class AssignedPipelines {
   revoke(pipelineId: string, drainFirst: boolean): void {
     const { flow, table, scheduler, drainTimeoutMs } = this.#parts;
     this.invalidIds.delete(pipelineId);
+    flow.forgetRetries(pipelineId);
     if (!this.#running.delete(pipelineId)) return;
     const settled = flow.removePipeline(pipelineId);
     if (!drainFirst) flow.giveUpPipeline(pipelineId);

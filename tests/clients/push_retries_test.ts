@@ -6,6 +6,7 @@ import {
   Rejection,
   rejectionMessage,
 } from "../../lib/core/flow/acks/rejection.ts";
+import { seriesOf } from "../../lib/core/records/batch_marks.ts";
 import { AckStatus } from "../../proto/messages/source.ts";
 
 const event = (key: number, byte = 0) => ({
@@ -14,14 +15,19 @@ const event = (key: number, byte = 0) => ({
 });
 
 for (const status of [AckStatus.Accepted, AckStatus.Rejected]) {
-  Deno.test(`PushRetries sends a retry only if the first attempt was not settled: ${AckStatus[status]}`, async () => {
-    const sent: number[] = [];
+  Deno.test(`PushRetries gives a retry the number of the first attempt only if that was settled: ${AckStatus[status]}`, async () => {
+    const sent: string[] = [];
+    let next = 1n;
     const ack = Promise.withResolvers<void>();
     const retries = new PushRetries(
       new PushQueue(async ({ records }) => {
-        sent.push(...records.map(({ payload }) => payload[0]));
+        const ids = records.map(({ id, payload }) => {
+          const sequenceNumber = id.sequenceNumber ?? next++;
+          sent.push(`${payload[0]} as ${sequenceNumber}`);
+          return { ...id, sequenceNumber };
+        });
         await ack.promise;
-        return records.map(({ id }) => ({ id, status, error: "" }));
+        return ids.map((id) => ({ id, status, error: "" }));
       }),
     );
     for (let attempt = 0; attempt < 3; attempt++) {
@@ -31,7 +37,8 @@ for (const status of [AckStatus.Accepted, AckStatus.Rejected]) {
     ack.resolve();
     assertEquals((await joined).map((it) => it.status), [status, status]);
     await retries.push([event(1)], {});
-    assertEquals(sent, status === AckStatus.Accepted ? [0, 7] : [0, 7, 0]);
+    const last = status === AckStatus.Accepted ? "0 as 1" : "0 as 3";
+    assertEquals(sent, ["0 as 1", "7 as 2", last]);
   });
 }
 
@@ -47,4 +54,23 @@ Deno.test("PushLedger sends no further fresh event of a push after a rejection",
   assertEquals(ledger.next(9), undefined);
   const statuses = (await pushed).map(({ status }) => status);
   assertEquals(statuses, Array(3).fill(AckStatus.Rejected));
+});
+
+Deno.test("PushLedger gives the batches of one call one series", () => {
+  const ledger = new PushLedger("s");
+  let sequenceNumber = 0n;
+  const add = (length: number, series?: number) => {
+    const next = () => ({ id: { sequenceNumber: ++sequenceNumber } });
+    void ledger.add(Array.from({ length }, next), "numbered", series);
+  };
+  const stream = ledger.newSeries();
+  add(3);
+  add(1, stream);
+  add(2, stream);
+  add(2);
+  const series = [];
+  for (let batch; (batch = ledger.next(2));) {
+    series.push(seriesOf(batch.batchId));
+  }
+  assertEquals(series, [1, 1, stream, stream, undefined]);
 });

@@ -361,7 +361,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "other content",
   edits: [{
     file: "lib/core/flow/admission/retries.ts",
-    from: "this.#digestOf(batch, at) === this.#digestOf(own, place)",
+    from: "batch.retries!.digestOf(at) === this.digestOf(place)",
     to: "true",
   }],
 }, {
@@ -699,5 +699,68 @@ export const recordMutants: readonly Mutant[] = [{
     file: "lib/router/handlers/source/events/event_batch.ts",
     from: "copyOf(records.written)",
     to: "records.written",
+  }],
+}, {
+  name: "resends: flow remembers a record past a restore",
+  job: "lib/core/flow/caller_retries",
+  filter: "at a restore",
+  edits: [{
+    file: "lib/core/flow/admission/sources.ts",
+    from: "      source.retryScope.end();\n      for",
+    to: "      for",
+  }],
+}, {
+  name: "resends: flow remembers a record past a reset",
+  job: "integration/producers/resends",
+  filter: "a Push call",
+  edits: [{
+    file: "lib/core/flow/admission/sources.ts",
+    from: "source.pusher = undefined;\n    source.retryScope.end();",
+    to: "source.pusher = undefined;",
+  }],
+}, {
+  name: "resends: flow remembers a record past its pipeline",
+  job: "integration/producers/resends",
+  filter: "a Push call",
+  edits: [{
+    file: "lib/router/pipelines_port.ts",
+    from: "flow.forgetRetries(pipelineId);",
+    to: "",
+  }],
+}, {
+  name: "resends: flow trusts the old number of a client",
+  job: "integration/producers/resends",
+  filter: "a client is",
+  edits: [{
+    file: "lib/core/flow/admission/admission.ts",
+    from: "retries?.mayBeOutdated(window, place)",
+    to: "false",
+  }],
+}, {
+  name: "resends: flow lets the rest of a series pass its rejected batch",
+  job: "lib/core/flow/caller_retries",
+  filter: "rest of a series",
+  edits: [{
+    file: "lib/core/flow/admission/refused_series.ts",
+    from: "this.#series.push(series);",
+    to: "",
+  }],
+}, {
+  name: "resends: client gives pushAll no series",
+  job: "integration/producers/retries",
+  filter: "across a resume",
+  edits: [{
+    file: "clients/source_client.ts",
+    from: "this.#series.set(batch, series);",
+    to: "",
+  }],
+}, {
+  name: "resends: a port remembers a request past a restore",
+  job: "integration/producers/resends",
+  filter: "a webhook",
+  edits: [{
+    file: "lib/router/pipelines_port.ts",
+    from: "source.forgetRetries();",
+    to: "void source;",
   }],
 }];

@@ -1,7 +1,12 @@
 /** Goal: the retries of a caller that leaves make one record. Method: a sink that keeps each repeat holds its first call. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { PushError } from "@conveyor/grpc";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../../fixtures/routers/router_setup.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { eventCaller } from "../../fixtures/services/event_caller.ts";
 
@@ -79,3 +84,38 @@ Deno.test("the retries of a webhook make one record", async () => {
     assertEquals(await answer.json(), { accepted: 1 });
   });
 });
+
+for (const isNumbered of [false, true]) {
+  Deno.test(`pushAll keeps its order across a resume, ${isNumbered ? "with" : "without"} numbers`, async () => {
+    await using setup = await RouterSetup.start();
+    const admin = await setup.admin();
+    await admin.createPipeline({ ...line("store"), enabled: false });
+    const stored = await setup.store();
+    const source = await setup.source();
+    const resumed = Promise.withResolvers<void>();
+    const second = Promise.withResolvers<void>();
+    // The first rejection reaches `pushAll` only after the second batch is on its way.
+    const push = source.push.bind(source);
+    let batches = 0;
+    source.push = (...call) => {
+      if (++batches > 1) second.resolve();
+      return push(...call).catch(async (error) => {
+        await admin.enablePipeline("line");
+        resumed.resolve();
+        await second.promise;
+        throw error;
+      });
+    };
+    const [first, last] = numbers(2).map((record) =>
+      isNumbered ? record : { ...record, id: undefined }
+    );
+    async function* input() {
+      yield first;
+      await resumed.promise;
+      yield last;
+    }
+    const error = await assertRejects(() => source.pushAll(input()), PushError);
+    await push(error.records);
+    assertEquals(stored, [1, 2]);
+  });
+}

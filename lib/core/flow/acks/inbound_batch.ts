@@ -61,6 +61,8 @@ export interface RetriedRecords {
   remember(place: number): void;
   /** The same for all records of the batch that are settled so far. */
   rememberSettled(): void;
+  /** Equal for a record and its retry. */
+  digestOf(place: number): string;
 }
 
 /** Counts and frees the bytes of batches. */

@@ -62,6 +62,8 @@ export interface AdmissionInputs {
 interface Allowance {
   readonly source: Source | undefined;
   readonly entries: readonly SourceEntry[];
+  /** The id of its `RetryScope`. */
+  readonly scope: number;
   /** Why all records of the source are refused. None if they are not. */
   readonly refusal: Rejection;
   room: number;
@@ -82,7 +84,7 @@ export function admit(
   const { ids, count } = batch;
   const { sourceIds, partitions, sequenceLows, sequenceHighs } = ids;
   const { context: { tracker }, sources, credit, pulledFrom, rivals } = inputs;
-  const { badTexts } = inputs;
+  const { badTexts, traits: { replays } } = inputs;
   const retries = retriesOf(inputs, batch);
   batch.retries = retries;
   const hasKeys = retries?.hasKeys === true;
@@ -101,6 +103,7 @@ export function admit(
       if (allowance === undefined) {
         allowance = allowanceOf(inputs, sourceId, batch);
         allowances.set(sourceId, allowance);
+        retries?.scopes.set(sourceId, allowance.scope);
       }
     }
     const { source, room } = allowance!;
@@ -117,12 +120,14 @@ export function admit(
       continue;
     }
     const low = sequenceLows[place]!, high = sequenceHighs[place]!;
+    if (window.isFresh) retries?.noteFresh(window, place, allowance!.scope);
     let found = window.admit(low, high, tracker.nextSlot);
     const isUsed = found === settledRecord;
-    if (isUsed && mayBeNew(inputs, window, batch, place)) {
+    if (isUsed && mayBeNew(inputs, window, batch, place, retries)) {
       found = window.admitAgain(low, high, tracker.nextSlot);
     }
-    if (found === newRecord && (hasKeys || isUsed) && retries) {
+    const mayBeRetry = (hasKeys || isUsed) && (!replays || window.isFresh);
+    if (found === newRecord && mayBeRetry && retries) {
       const earlier = retries.admit(tracker, place);
       if (earlier !== newRecord) {
         retried(inputs, allowance!, window, earlier, batch, place);
@@ -148,7 +153,9 @@ function retriesOf(
   { sources, pipelineId, pulledFrom, traits, hasDrawnKeys }: AdmissionInputs,
   batch: InboundBatch,
 ): Retries | undefined {
-  if (pulledFrom !== undefined || traits.replays || hasDrawnKeys) return;
+  if (pulledFrom !== undefined || hasDrawnKeys) return;
+  const { replays, freshPartition = -1 } = traits;
+  if (replays && !batch.ids.partitions.includes(freshPartition)) return;
   return new Retries(sources.retryTables, batch, pipelineId);
 }
 
@@ -177,8 +184,10 @@ function mayBeNew(
   window: PartitionWindow,
   { ids }: InboundBatch,
   place: number,
+  retries: Retries | undefined,
 ): boolean {
   const { replays, findsNumbers, unanswered = [] } = traits;
+  if (window.isFresh && retries?.mayBeOutdated(window, place)) return true;
   // Threads may push fresh events in any order.
   if (window.isFresh) return !findsNumbers;
   if (pulledFrom !== undefined || replays) return false;
@@ -241,7 +250,8 @@ function allowanceOf(
   const room = source === undefined || refusal !== Rejection.None
     ? 0
     : budget.recordsNow(source.account);
-  return { source, entries, refusal, room, fresh: 0, copies: 0 };
+  const scope = source?.retryScope.idFor(entries) ?? 0;
+  return { source, entries, scope, refusal, room, fresh: 0, copies: 0 };
 }
 
 /** Refuses a record. If it can be sent again, it holds back the offset. */

@@ -11,7 +11,8 @@ import { recordPlacesMax } from "../../limits.ts";
 import { settledRecord } from "../acks/partition_window.ts";
 import { type IdTest, idTestOf, type RecordName } from "../traces/sighting.ts";
 import { progressName } from "./progress_name.ts";
-import type { SessionHost, SourceSession } from "./source_session.ts";
+import type { SessionHost } from "./session_host.ts";
+import type { SourceSession } from "./source_session.ts";
 
 export type Places = readonly Partial<RecordPlace>[];
 

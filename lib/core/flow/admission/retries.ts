@@ -7,19 +7,26 @@
  *   2 s   attempt 2 finds slot 5 with the same content, and shares its ack
  *   3.5 s slot 5 is settled. No caller waits, so its digest is remembered
  *   4 s   attempt 3 finds the digest, and is answered at once
+ *
+ * A `SourceClient` has got the ack itself. It sends attempt 3 under the number of attempt 1, which is then the proof.
  */
 import type { Clock } from "../../../base/clock.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { LeftKeys } from "../../../base/left_keys.ts";
 import { retryDigest } from "../../../base/retry_digest.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
+import { hasOldNumbers } from "../../records/batch_marks.ts";
 import type { AckTracker } from "../acks/ack_tracker.ts";
 import {
   type InboundBatch,
   Outcome,
   type RetriedRecords,
 } from "../acks/inbound_batch.ts";
-import { newRecord, settledRecord } from "../acks/partition_window.ts";
+import {
+  newRecord,
+  type PartitionWindow,
+  settledRecord,
+} from "../acks/partition_window.ts";
 import { SlotIndex } from "../acks/slot_index.ts";
 import { progressName } from "./progress_name.ts";
 
@@ -43,6 +50,9 @@ export class RetryTables {
 export class Retries implements RetriedRecords {
   /** False if no record has an idempotency key. */
   readonly hasKeys: boolean;
+  /** The ids of the records' `RetryScope`, by source. */
+  readonly scopes: Map<string, number> = new Map();
+  readonly #hasOldNumbers: boolean;
   readonly #tables: RetryTables;
   readonly #batch: InboundBatch;
   readonly #pipelineId: string;
@@ -54,7 +64,25 @@ export class Retries implements RetriedRecords {
     this.#batch = batch;
     this.#pipelineId = pipelineId;
     this.hasKeys = !batch.view.hasBareIds;
+    this.#hasOldNumbers = hasOldNumbers(batch.batchId);
     this.#mayBeSettled = tables.digests.prune() && tables.hashes.prune();
+  }
+
+  /** Call this before the window of a fresh partition admits a record. */
+  noteFresh(window: PartitionWindow, place: number, scope: number): void {
+    if (window.retryScope?.id === scope || this.#hasOldNumbers) return;
+    const sequence = this.#batch.ids.sequence(place);
+    const next = window.last + 1n;
+    window.retryScope = { id: scope, from: sequence > next ? sequence : next };
+  }
+
+  /** True if the settled number of a fresh event can be from an earlier scope. */
+  mayBeOutdated({ retryScope }: PartitionWindow, place: number): boolean {
+    if (!this.#hasOldNumbers) return false;
+    const { ids } = this.#batch;
+    return retryScope === undefined ||
+      retryScope.id !== this.scopes.get(ids.sourceIds[place]!) ||
+      ids.sequence(place) < retryScope.from;
   }
 
   /**
@@ -79,7 +107,7 @@ export class Retries implements RetriedRecords {
 
   remember(place: number): void {
     this.#tables.hashes.add(this.#batch.view.idempotencyHash(place));
-    this.#tables.digests.add(this.#digestOf(this.#batch, place));
+    this.#tables.digests.add(this.digestOf(place));
   }
 
   rememberSettled(): void {
@@ -88,10 +116,26 @@ export class Retries implements RetriedRecords {
     }
   }
 
+  /** A record without an idempotency key is named by its number. */
+  digestOf(place: number): string {
+    const { view, ids } = this.#batch;
+    const key = view.idempotencyKey(place);
+    const number = key.length > 0
+      ? ""
+      : `${ids.partitions[place]}/${ids.sequence(place)}`;
+    const source = ids.sourceIds[place]!;
+    const scope = `${this.scopes.get(source)}`;
+    return retryDigest(
+      [scope, number, view.recordTypes[place]!],
+      [key, view.key(place), view.payload(place), view.eventTime(place)],
+      view.metadata(place),
+    );
+  }
+
   #isSettled(place: number, hash: number): boolean {
     const { hashes, digests } = this.#tables;
     return this.#mayBeSettled && hashes.has(hash) &&
-      digests.has(this.#digestOf(this.#batch, place));
+      digests.has(this.digestOf(place));
   }
 
   #sameRecordFrom(from: number, tracker: AckTracker, place: number): number {
@@ -105,24 +149,10 @@ export class Retries implements RetriedRecords {
       if (
         window!.account.sourceId === name &&
         sameBytes(batch.view.payload(at), payload) &&
-        this.#digestOf(batch, at) === this.#digestOf(own, place)
+        batch.retries!.digestOf(at) === this.digestOf(place)
       ) return slot;
       slot = this.#tables.inFlight.after(slot);
     }
     return 0;
-  }
-
-  /** A record without an idempotency key is named by its number. */
-  #digestOf({ view, ids }: InboundBatch, place: number): string {
-    const key = view.idempotencyKey(place);
-    const number = key.length > 0
-      ? ""
-      : `${ids.partitions[place]}/${ids.sequence(place)}`;
-    const source = ids.sourceIds[place]!;
-    return retryDigest(
-      [source, this.#pipelineId, number, view.recordTypes[place]!],
-      [key, view.key(place), view.payload(place), view.eventTime(place)],
-      view.metadata(place),
-    );
   }
 }

@@ -18,22 +18,21 @@ import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { setIngestionTime } from "../../../../proto/ingestion_time.ts";
 import type { BadTexts } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
+import { hasOldNumbers } from "../../records/batch_marks.ts";
 import { BlockView } from "../block_view.ts";
 import { admit } from "./admission.ts";
-import type { FlowContext } from "../flow_context.ts";
 import { ResendOrder } from "./resend_order.ts";
-import type { Pipelines } from "../pipelines/pipelines.ts";
-import type { Source, Sources } from "./sources.ts";
+import type { Source } from "./sources.ts";
 import { stopping } from "../failure.ts";
 import { countOutcomes } from "./outcome_counts.ts";
 import { arrivalOf } from "./settlement_latency.ts";
 import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
 import { StreamCredit } from "./stream_credit.ts";
 import { type WaitingBatch, WaitingBatches } from "./waiting_batches.ts";
-import type { Crowding } from "./crowding.ts";
 import { leavesPartition } from "./partition_starts.ts";
 import { NextBatch } from "./next_batch.ts";
-import type { SourceHolds } from "./source_holds.ts";
+import { RefusedSeries } from "./refused_series.ts";
+import type { SessionHost } from "./session_host.ts";
 import { SessionLink } from "./session_link.ts";
 import { awaitedAcksIn, SenderWindow } from "./sender_window.ts";
 import { type Lack, SessionWait } from "./session_wait.ts";
@@ -66,23 +65,6 @@ export interface SourceOpening {
   readonly isUnary?: boolean;
 }
 
-/** The parts of the flow that a session uses. */
-export interface SessionHost {
-  readonly context: FlowContext;
-  readonly sources: Sources;
-  readonly pipelines: Pipelines;
-  readonly holds: SourceHolds;
-  readonly crowding: Crowding;
-  /** The one pipeline that gets the records. Empty if all pipelines of the source do. */
-  readonly pipelineId: string;
-  /** Commits the refused records that hold offsets back. Resolves with false if the commit failed. */
-  readonly held: () => Promise<boolean>;
-  /** Resolves after one attempt to store the offsets. */
-  readonly sessionClosed: (session: SourceSession) => Promise<void>;
-  /** Called when the session waits for room. The flow then calls `update` after each change. */
-  readonly sessionWaits: (session: SourceSession) => void;
-}
-
 export class SourceSession implements BatchSender {
   readonly link: SessionLink = new SessionLink(this);
   /** Name of the client. Empty if it gave none. */
@@ -112,6 +94,8 @@ export class SourceSession implements BatchSender {
   #level: BackpressureLevel = 0;
   /** Defined if the source sends refused records again. */
   readonly #order: ResendOrder | undefined;
+  /** Defined if the source leaves refused records to its caller. */
+  readonly #series: RefusedSeries | undefined;
   /** Number of consecutive batches with refused records. */
   #refusals = 0;
   #cancelPause: (() => void) | undefined;
@@ -135,6 +119,7 @@ export class SourceSession implements BatchSender {
     this.isUnary = isUnary;
     this.#needsCredit = !pulled && !isUnary;
     if (resends) this.#order = new ResendOrder();
+    else if (this.#needsCredit) this.#series = new RefusedSeries();
     this.#host = host;
     this.#listener = listener;
     this.#credit = new StreamCredit(host.context);
@@ -315,7 +300,8 @@ export class SourceSession implements BatchSender {
     context.tracker.register(batch);
     if (this.fence) this.fence.records += batch.count;
     const slots = new Uint32Array(batch.count);
-    this.#takesStale = this.#order?.isStale(batch.ids) === true;
+    this.#takesStale = this.#order?.isStale(batch.ids) === true ||
+      this.#series?.has(batch) === true;
     const admitted = admit(
       {
         context,
@@ -357,7 +343,7 @@ export class SourceSession implements BatchSender {
     } else if (batch.open > 0 && this.#source) {
       // Copies of records in flight keep their batch too.
       batch.countBytes(this.#source.account, bytes);
-    }
+    } else this.#series?.note(batch);
     if (batch.count === 0) context.tracker.queueAcks(batch);
     context.flushAcks();
     this.#takesStale = false;
@@ -373,7 +359,8 @@ export class SourceSession implements BatchSender {
   }
 
   hasLeft({ batchId }: InboundBatch): boolean {
-    return this.#listener.hasLeft?.(batchId) === true;
+    // The caller of a retry has left before, and the new delivery has no number that proves it.
+    return this.#listener.hasLeft?.(batchId) === true || hasOldNumbers(batchId);
   }
 
   onAcked(batch: InboundBatch): void {

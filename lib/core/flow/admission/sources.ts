@@ -19,12 +19,15 @@ import type {
 } from "../pipelines/pipelines.ts";
 import { partitionStarts } from "./partition_starts.ts";
 import { RetryTables } from "./retries.ts";
+import { RetryScope } from "./retry_scope.ts";
 
 /** Further partitions, as a share of `partitionsTrackedMax`, for sources that have few and that a pipeline takes. */
 const partitionReserveShare = 1 / 8;
 
 /** Partitions below this number are stored in an array. */
 const densePartitions = 65_536;
+
+const sequenceMax = 2n ** 64n - 1n;
 
 /** A source, or the records that it pushes for one pipeline. */
 export class Source implements TakenSource {
@@ -33,6 +36,7 @@ export class Source implements TakenSource {
   readonly account: SourceAccount;
   /** Credit that was granted outside of a stream. */
   readonly credits: Credits = new Credits();
+  readonly retryScope: RetryScope = new RetryScope();
   entries: readonly SourceEntry[] = [];
   entriesVersion = -1;
   /** The stream that has pushed the latest batch since the last reset. */
@@ -273,10 +277,26 @@ export class Sources {
     if (window) this.#compare(source, window);
   }
 
-  /** Applies all committed positions. */
+  /** Applies all committed positions of a replaced state. */
   positionsChanged(): void {
     for (const source of this.#byId.values()) {
+      source.retryScope.end();
       for (const window of [...source.windows()]) this.#compare(source, window);
+    }
+  }
+
+  /** Gives up the refused records of one partition, or of all. */
+  skipRefused(name: string, partition?: number): void {
+    for (const window of this.find(name)?.windows() ?? []) {
+      if (partition !== undefined && window.partition !== partition) continue;
+      if (!window.giveUp({ first: 0n, last: sequenceMax })) continue;
+      this.#context.tracker.raised.push(window);
+    }
+  }
+
+  forgetRetries(pipelineId: string): void {
+    for (const { retryScope } of this.#byId.values()) {
+      retryScope.pipelineDeleted(pipelineId);
     }
   }
 
@@ -314,6 +334,7 @@ export class Sources {
       );
     }
     source.pusher = undefined;
+    source.retryScope.end();
     const next = new PartitionWindow(account, partition, tracker, committed);
     this.#fresh.delete(window);
     next.refused = refused;

@@ -12,7 +12,8 @@ import { batchRecordsMax } from "../../limits.ts";
 import type { SourceAccount } from "../acks/budget.ts";
 import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
-import type { SessionHost, SourceSession } from "./source_session.ts";
+import type { SessionHost } from "./session_host.ts";
+import type { SourceSession } from "./source_session.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { asMalformed } from "../../net/rpc/malformed.ts";
 

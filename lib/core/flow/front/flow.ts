@@ -47,8 +47,8 @@ import {
   type ReplayOutcome,
 } from "../admission/replayer.ts";
 import type { SourceListener } from "../admission/source_listener.ts";
+import type { SessionHost } from "../admission/session_host.ts";
 import {
-  type SessionHost,
   type SourceOpening,
   SourceSession,
 } from "../admission/source_session.ts";
@@ -59,8 +59,6 @@ import { Views } from "../views.ts";
 import { type Places, placesOf } from "../admission/record_places.ts";
 import type { RecordName } from "../traces/sighting.ts";
 import { Tracer } from "../traces/tracer.ts";
-
-const sequenceMax = 2n ** 64n - 1n;
 
 /** The flow of one router or sidecar. */
 export class Flow implements AsyncDisposable {
@@ -280,6 +278,11 @@ export class Flow implements AsyncDisposable {
     this.#pipelines.forgetCounters(pipelineId);
   }
 
+  /** A new pipeline with this id takes no record for the retry of an earlier one. */
+  forgetRetries(pipelineId: string): void {
+    this.#sources.forgetRetries(pipelineId);
+  }
+
   /** The recent errors of a stage, and the record that it is stuck on. */
   stageErrors(
     pipelineId: string,
@@ -328,18 +331,14 @@ export class Flow implements AsyncDisposable {
     this.#sources.positionChanged(sourceId, partition);
   }
 
-  /** Applies all changed positions. */
+  /** Applies all positions of a replaced state, as after a restore. */
   positionsChanged(): void {
     this.#sources.positionsChanged();
   }
 
   /** Moves the offset past refused records, for one partition or all. */
   skipRefused(sourceId: string, partition?: number): void {
-    for (const window of this.#sources.find(sourceId)?.windows() ?? []) {
-      if (partition !== undefined && window.partition !== partition) continue;
-      if (!window.giveUp({ first: 0n, last: sequenceMax })) continue;
-      this.#context.tracker.raised.push(window);
-    }
+    this.#sources.skipRefused(sourceId, partition);
     this.#flushAcks();
   }
 

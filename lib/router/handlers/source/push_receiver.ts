@@ -11,7 +11,7 @@ import { inTime } from "../../../base/pause.ts";
 import { freshPartitionMin } from "../../../core/limits.ts";
 import { releaseBytes } from "../../../core/net/runtime/release_bytes.ts";
 import { tooManyWait } from "../../../core/flow/failure.ts";
-import { hasDrawnKeys } from "../../../core/records/drawn_keys.ts";
+import { hasDrawnKeys } from "../../../core/records/batch_marks.ts";
 import type { SourceListener } from "../../../core/flow/admission/source_listener.ts";
 import type { SourceSession } from "../../../core/flow/admission/source_session.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";

@@ -159,6 +159,11 @@ export class HostedSource implements LocalSource {
     this.#tellPort("refuseSenders");
   }
 
+  /** Lets a port deliver the requests that it would take for retries. */
+  forgetRetries(): void {
+    this.#tellPort("forgetRetries");
+  }
+
   /** Waits for the last acks of the pulls, then stops the connector. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
@@ -167,7 +172,7 @@ export class HostedSource implements LocalSource {
   }
 
   /** A driver that fails has no senders. */
-  #tellPort(name: "dismissSenders" | "refuseSenders"): void {
+  #tellPort(name: "dismissSenders" | "refuseSenders" | "forgetRetries"): void {
     if (this.partitions !== "local") return;
     const call = { signal: this.#closing.signal, timeoutMs: undefined };
     this.#connector.call(name, undefined, call).catch(() => {});

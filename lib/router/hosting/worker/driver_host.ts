@@ -360,6 +360,10 @@ export class DriverHost implements DriverCalls {
     this.#reads?.refuseSenders();
   }
 
+  forgetRetries(): void {
+    this.#reads?.forgetRetries();
+  }
+
   async read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void> {
     await (await this.#opened() as SourceReads).read(request, signal);
   }

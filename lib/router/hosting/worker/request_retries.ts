@@ -21,7 +21,7 @@ export interface OpenRequest {
 
 export class RequestRetries {
   readonly #open: PassingMap<string, OpenRequest> = new PassingMap();
-  readonly #settled: LeftKeys<string> = new LeftKeys(systemClock);
+  #settled: LeftKeys<string> = new LeftKeys(systemClock);
 
   isSettled({ identity }: KeyedRequest): boolean {
     return this.#settled.prune() && this.#settled.has(identity);
@@ -54,7 +54,8 @@ export class RequestRetries {
 
   /** With `reasons`, some records can never be accepted. */
   settle(open: OpenRequest, reasons: Reasons): void {
-    if (open.mayComeAgain && reasons.length === 0) {
+    const isKnown = this.#open.get(open.identity) === open;
+    if (isKnown && open.mayComeAgain && reasons.length === 0) {
       this.#settled.add(open.identity);
     }
     this.forget(open);
@@ -65,6 +66,12 @@ export class RequestRetries {
   refuse(open: OpenRequest, error: ConveyorError): void {
     open.mayComeAgain = true;
     for (const { reject } of open.retries.splice(0)) reject(error);
+  }
+
+  /** No later request is the retry of an earlier one. The retries that wait get their answers. */
+  forgetAll(): void {
+    this.#open.clear();
+    this.#settled = new LeftKeys(systemClock);
   }
 
   /** The next attempt does not wait for this one. */

@@ -171,6 +171,10 @@ export class SourceReads {
     this.#deliveries?.refuseUntilAck();
   }
 
+  forgetRetries(): void {
+    this.#deliveries?.retries.forgetAll();
+  }
+
   async read(request: Request, signal: AbortSignal): Promise<void> {
     const source = this.#source;
     if ("listen" in source) await this.#listen(source, request, signal);

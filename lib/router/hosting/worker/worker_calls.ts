@@ -228,6 +228,8 @@ export interface DriverCalls {
   dismissSenders(): void;
   /** The buffer behind a port is full. */
   refuseSenders(): void;
+  /** After a restore, no request to a port is the retry of an earlier one. */
+  forgetRetries(): void;
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;

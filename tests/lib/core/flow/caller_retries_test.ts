@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { batchIdOf } from "../../../../lib/core/records/batch_marks.ts";
 import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
@@ -79,5 +80,34 @@ Deno.test("Flow delivers the records of a plain producer that counts from 1 agai
   }
   assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3, 1, 2]);
   assertEquals(world.committed.get("orders/0"), 3n);
+  world.flow.close();
+});
+
+Deno.test("Flow joins no record to one that was in flight at a restore", () => {
+  const world = slowWorld();
+  const first = world.source();
+  first.push([attempt(1)]);
+  first.session.close();
+  world.flow.positionsChanged();
+  world.source().push([attempt(2)]);
+  world.time.pass(5_000);
+  world.source().push([attempt(3)]);
+  world.time.pass(5_000);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3]);
+  world.flow.close();
+});
+
+Deno.test("Flow rejects the rest of a series that has met a pause, and takes other batches", () => {
+  const world = new FlowWorld();
+  world.serve("archive", writesAll);
+  const source = world.source();
+  source.push([order(1)], batchIdOf(1, { series: 4 }));
+  world.flow.setPipeline(straight());
+  source.push([order(2)], batchIdOf(2, { series: 4 }));
+  world.time.pass(5_000);
+  source.push(orders(1, 2), batchIdOf(3, { series: 5 }));
+  world.time.pass(5_000);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2]);
+  assertEquals(source.outcomes(1), ["Rejected", "Accepted"]);
   world.flow.close();
 });

@@ -1,0 +1,118 @@
+/**
+ * Goal: after a reset, a restore or a new pipeline, a record is no retry of one whose caller had left.
+ * Method: a sink that keeps each repeat holds the first attempt until its caller has left.
+ */
+import { assertEquals, assertRejects } from "@std/assert";
+import { BackupClient } from "@conveyor/grpc";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { numbers, RouterSetup } from "../../fixtures/routers/router_setup.ts";
+import { eventCaller } from "../../fixtures/services/event_caller.ts";
+import { until } from "../../fixtures/time/until.ts";
+
+/** Each attempt has the same idempotency key. */
+type Send = (text: string, timeoutMs: number) => Promise<unknown>;
+
+interface Caller {
+  /** The source stage. */
+  readonly input: object;
+  readonly send: Send;
+  readonly hasOffset?: boolean;
+}
+
+async function client(setup: RouterSetup, replays: boolean): Promise<Caller> {
+  const source = await setup.source("numbers", { replays });
+  return {
+    input: { source: "numbers" },
+    hasOffset: true,
+    send: (text, timeoutMs) =>
+      source.push({ id: { idempotencyKey: "a" }, text }, { timeoutMs }),
+  };
+}
+
+const callers: Record<string, (setup: RouterSetup) => Promise<Caller>> = {
+  "a client": (setup) => client(setup, false),
+  "a client with replays": (setup) => client(setup, true),
+  "a Push call": async (setup) => {
+    const caller = setup.own(await eventCaller(setup.url));
+    return {
+      input: { source: "numbers" },
+      hasOffset: true,
+      send: (text, ms) => caller.push({ text, idempotencyKey: "a" }, ms),
+    };
+  },
+  "a webhook": () => {
+    const listen = `127.0.0.1:${freePort()}`;
+    return Promise.resolve({
+      input: { connector: { http: { listen, id_with_body: false } } },
+      send: async (body, timeoutMs) => {
+        const answer = await fetch(`http://${listen}`, {
+          method: "POST",
+          headers: { "idempotency-key": "a", connection: "close" },
+          body,
+          signal: AbortSignal.timeout(timeoutMs),
+        });
+        assertEquals(await answer.json(), { accepted: 1 });
+      },
+    });
+  },
+};
+
+for (const [name, open] of Object.entries(callers)) {
+  Deno.test(`the resend of ${name} is delivered after a new pipeline, a restore and a reset`, async () => {
+    await using setup = await RouterSetup.start();
+    const admin = await setup.admin();
+    const backups = setup.own(await BackupClient.connect(setup.url));
+    const { input, send, hasOffset } = await open(setup);
+    const stages = [{ id: "in", ...input }, { id: "out", sink: "store" }];
+    const pipeline = {
+      id: "line",
+      enabled: true,
+      stages,
+      edges: ["in -> out"],
+    };
+    const stored: string[] = [];
+    let hold = Promise.withResolvers<void>();
+    hold.resolve();
+    await setup.sink("store", async ({ payload }) => {
+      stored.push(new TextDecoder().decode(payload));
+      await hold.promise;
+    });
+    await admin.apply(pipeline);
+
+    // A port opens, and a sink returns, some time after the command.
+    const deliver = (text: string) =>
+      until(() => send(text, 60_000).then(() => true, () => false));
+    const countOf = (text: string) => stored.filter((it) => it === text).length;
+    const resendAfter = async (text: string, step: () => Promise<unknown>) => {
+      await deliver(`before ${text}`);
+      hold = Promise.withResolvers();
+      const leave = () => assertRejects(() => send(text, 200));
+      await until(async () => await leave() && countOf(text) > 0);
+      await leave();
+      hold.resolve();
+      await deliver(`behind ${text}`);
+      await deliver(text);
+      assertEquals(countOf(text), 1, "a retry");
+      await step();
+      await deliver(text);
+      assertEquals(countOf(text), 2, text);
+    };
+
+    await resendAfter("apply", async () => {
+      await admin.disablePipeline("line");
+      await admin.deletePipeline("line");
+      await admin.apply(pipeline);
+    });
+    await backups.create("one");
+    await resendAfter("restore", () => backups.restore("one"));
+    if (!hasOffset) return;
+    const log = await setup.source("numbers", { replays: true });
+    await log.push(numbers(1));
+    await log.close();
+    const checkpoints = await setup.checkpoints();
+    await until(async () =>
+      (await checkpoints.resumePositions("numbers")).size > 0
+    );
+    await resendAfter("reset", () => checkpoints.resetOffset("numbers", 0n));
+  });
+}
