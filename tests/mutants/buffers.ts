@@ -174,4 +174,14 @@ export const bufferMutants: readonly Mutant[] = [
     '"secure_delete = on"',
     '"secure_delete = off"',
   ]),
+  {
+    name: "a write to a buffer on disk counts as a late write",
+    job: "lib/router/hosting/stages/late_writes",
+    filter: "never late",
+    edits: [{
+      file: "lib/pipelines/plan/compile.ts",
+      from: "!stages[stage.index]!.facts.isInDataDir",
+      to: "true",
+    }],
+  },
 ];

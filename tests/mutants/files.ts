@@ -275,4 +275,22 @@ export const fileMutants: readonly Mutant[] = [{
   }],
   job: "integration/formats/refused_files",
   filter: "named .gz",
+}, {
+  name: "follow reads the late archive of a log again",
+  job: "lib/connectors/file/skipped_archives",
+  filter: "after its log was closed",
+  edits: [{
+    file: "lib/connectors/file/file_set.ts",
+    from: "this.#archives.remember(file);",
+    to: "",
+  }],
+}, {
+  name: "follow skips a late archive with further lines",
+  job: "lib/connectors/file/skipped_archives",
+  filter: "after its log was closed",
+  edits: [{
+    file: "lib/connectors/file/skipped_archives.ts",
+    from: "parseInt(whole) === file.size",
+    to: "true",
+  }],
 }];
