@@ -23,7 +23,7 @@ export const dedupeMutants: readonly Mutant[] = [
     job: "integration/dedupe/dedupe_cluster",
     edits: [{
       file: "lib/router/hosting/placement/key_exchange.ts",
-      from: "file.append(entries);",
+      from: "file.append(entries, nowMs);",
       to: "",
     }],
   },
@@ -50,8 +50,8 @@ export const dedupeMutants: readonly Mutant[] = [
     job: "lib/core/flow/stages/key_owners",
     edits: [{
       file: "lib/core/flow/stages/key_owners.ts",
-      from: "this.#sinceReset = new KeyTable(this.#limits);",
-      to: "",
+      from: "if (this.#epoch === 0) return false;",
+      to: "return false;",
     }],
   },
   {
@@ -93,4 +93,51 @@ export const dedupeMutants: readonly Mutant[] = [
     "endCrossedWaits(usedRuns, this.#context.tracker);",
     "",
   ),
+  {
+    name: "dedupe forgets what has arrived since a reset of the producer",
+    job: "integration/dedupe/dedupe",
+    filter: "also over a restart",
+    edits: [{
+      file: "lib/core/flow/stages/dedupe_run.ts",
+      from: "this.#owners.save();",
+      to: "",
+    }],
+  },
+  {
+    name: "dedupe takes the notes of an earlier reset for the latest",
+    job: "lib/core/flow/stages/key_owners",
+    edits: [{
+      file: "lib/core/flow/stages/key_owners.ts",
+      from: "digest.a ^ this.#epoch",
+      to: "digest.a",
+    }],
+  },
+  {
+    name: "dedupe deletes its stored keys at a start under a wrong clock",
+    job: "lib/router/hosting/stages/dedupe_files",
+    edits: [{
+      file: "lib/core/dedupe/key_table.ts",
+      from: "!this.keepsExpired && ",
+      to: "",
+    }],
+  },
+  {
+    name: "dedupe keeps the wrong time of its start",
+    job: "lib/router/hosting/stages/dedupe_files",
+    edits: [{
+      file: "lib/core/dedupe/key_clock.ts",
+      from: "!this.revivesKeys(wallMs, startMs)",
+      to: "true",
+    }],
+  },
+  {
+    name: "dedupe keys of a late call last too long",
+    job: "lib/core/dedupe/key_file",
+    filter: "late call",
+    edits: [{
+      file: "lib/core/dedupe/key_file.ts",
+      from: "if (nowMs < sentMs) ",
+      to: "",
+    }],
+  },
 ];

@@ -15,11 +15,23 @@ import {
 } from "../cluster/store/private_files.ts";
 import type { KeyMemory } from "../flow/ports.ts";
 import { dedupeChunkKeys } from "../limits.ts";
+import { viewOf } from "../records/byte_writer.ts";
 import { mergedKeys } from "./key_merge.ts";
-import { entryBytes, type KeyLimits, KeyTable } from "./key_table.ts";
+import {
+  entryBytes,
+  type KeyLimits,
+  KeyTable,
+  shiftTimes,
+  timeOfEntry,
+} from "./key_table.ts";
 
 /** Pause after a file of keys has failed. The stage then writes the whole file. */
 export const dedupeFileRetryMs = 60_000;
+
+export interface FileClock extends Clock {
+  /** True while the time may be wrong, so that no key with this life may be deleted. @default false */
+  isInDoubt?(lifeMs: number): boolean;
+}
 
 export class KeyFile implements KeyMemory {
   /** A merge replaces it. */
@@ -27,19 +39,24 @@ export class KeyFile implements KeyMemory {
   /** Called with the number of the newest keys that `save` has found in the table. */
   onSaved: (added: number) => void = () => {};
   readonly #path: string;
-  readonly #clock: Clock;
+  readonly #clock: FileClock;
   /** Undefined if the whole file must be written. */
   #file: Deno.FsFile | undefined;
   /** Number of entries in the file. */
   #stored = 0;
   /** The table's `added` at the last write. */
   #addedBefore = 0;
+  /** Number of keys that came after the file was read. Only these have their times from this process. */
+  #ownKeys = 0;
+  /** The time of the last entry that was read. */
+  #lastReadMs = NaN;
   /** No write is tried before this time. */
   #retryAtMs = -Infinity;
 
   /** Reads the file, if it exists. */
-  constructor(path: string, limits: KeyLimits, clock: Clock) {
+  constructor(path: string, limits: KeyLimits, clock: FileClock) {
     this.table = new KeyTable(limits);
+    this.table.keepsExpired = clock.isInDoubt?.(limits.withinMs) ?? false;
     this.#path = path;
     this.#clock = clock;
     try {
@@ -57,10 +74,19 @@ export class KeyFile implements KeyMemory {
     this.onSaved(added);
   }
 
-  /** Appends the latest entries of another router. They are not for `onSaved`, because that router tells all others. */
-  append(entries: Uint8Array): void {
+  /** True if the last key that was read is valid at this time. */
+  fits(timeMs: number): boolean {
+    return Math.abs(timeMs - this.#lastReadMs) < this.table.limits.withinMs;
+  }
+
+  /**
+   * Appends the latest entries of another router, whose clock showed `sentMs`. They are not for `onSaved`, because
+   * that router tells all others. No key gets a later time, because a late call looks like a clock that is behind.
+   */
+  append(entries: Uint8Array, sentMs: number): void {
     this.save();
     const nowMs = this.#clock.nowMs();
+    if (nowMs < sentMs) shiftTimes(entries, nowMs - sentMs);
     this.table.load(this.table.reconcile(entries, nowMs).unknown, nowMs);
     this.#store();
   }
@@ -84,7 +110,8 @@ export class KeyFile implements KeyMemory {
 
   /** Lets the keys after `sinceMs` follow a jump of the clock. */
   shift(sinceMs: number, byMs: number): void {
-    this.table.shift(sinceMs, byMs);
+    const unsaved = this.table.added - this.#addedBefore;
+    this.table.shift(sinceMs, byMs, this.#ownKeys + unsaved);
     this.#storeAll();
   }
 
@@ -120,6 +147,12 @@ export class KeyFile implements KeyMemory {
     const fresh = Math.min(added - this.#addedBefore, count);
     invariant(fresh >= 0, "a file has more keys than its table has got");
     this.#addedBefore = added;
+    this.#ownKeys += fresh;
+    if (this.table.keepsExpired) {
+      this.table.keepsExpired = this.#clock.isInDoubt!(
+        this.table.limits.withinMs,
+      );
+    }
     if (this.#clock.monotonicMs() < this.#retryAtMs) return;
     try {
       this.#stored += fresh;
@@ -140,7 +173,9 @@ export class KeyFile implements KeyMemory {
       const length = file.readSync(chunk) ?? 0;
       if (length < entryBytes) break;
       this.table.load(chunk.subarray(0, length), this.#clock.nowMs());
-      this.#stored += Math.floor(length / entryBytes);
+      const count = Math.floor(length / entryBytes);
+      this.#lastReadMs = timeOfEntry(viewOf(chunk), (count - 1) * entryBytes);
+      this.#stored += count;
     }
     // The next entry replaces an entry that a crash has cut off.
     file.seekSync(this.#stored * entryBytes, Deno.SeekMode.Start);

@@ -13,6 +13,7 @@ export function* mergedKeys(
   nowMs: () => number,
 ): Generator<void, KeyTable> {
   const merged = new KeyTable(own.limits), { added } = own;
+  merged.keepsExpired = own.keepsExpired;
   const a = new Entries(own.copies()), b = new Entries(others);
   merged.reserve(
     own.count +

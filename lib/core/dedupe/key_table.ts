@@ -49,6 +49,8 @@ export function shiftTimes(
 export class KeyTable {
   /** An edit of the stage changes them. They then apply to all keys. */
   limits: KeyLimits;
+  /** While the time is in doubt, an expired key stays unless its room is needed. It matches no record meanwhile. */
+  keepsExpired = false;
   count = 0;
   /** Number of keys that were removed before their time, because the table was full. */
   evicted = 0;
@@ -131,9 +133,9 @@ export class KeyTable {
     return { unknown: unknown.slice(0, length), isChanged };
   }
 
-  /** As `shiftTimes`. */
-  shift(sinceMs: number, byMs: number): void {
-    for (const part of this.latest(this.count)) shiftTimes(part, byMs, sinceMs);
+  /** As `shiftTimes`, for the newest `count` keys. */
+  shift(sinceMs: number, byMs: number, count: number = this.count): void {
+    for (const part of this.latest(count)) shiftTimes(part, byMs, sinceMs);
   }
 
   /** Makes room for this many keys, so that the table need not grow while it is filled. */
@@ -161,7 +163,7 @@ export class KeyTable {
       for (let i = 0; i < entryBytes; i++) {
         this.#bytes[start + i] = entries[at + i]!;
       }
-      if (this.#isOver(place, nowMs)) continue;
+      if (this.#mayGo(place, nowMs)) continue;
       this.#link(place);
       this.added++;
     }
@@ -208,6 +210,10 @@ export class KeyTable {
     return !(Math.abs(nowMs - atMs) < this.limits.withinMs);
   }
 
+  #mayGo(place: number, nowMs: number): boolean {
+    return !this.keepsExpired && this.#isOver(place, nowMs);
+  }
+
   #has(place: number, { a, b, c, d }: Digest): boolean {
     const view = this.#view, at = place * entryBytes;
     return view.getInt32(at) === a && view.getInt32(at + 4) === b &&
@@ -217,10 +223,13 @@ export class KeyTable {
   /** Returns the place for the next entry. */
   #makeRoom(nowMs: number): number {
     const { keysMax } = this.limits;
-    while (this.count > 0 && this.#isOver(this.#first, nowMs)) {
+    while (this.count > 0 && this.#mayGo(this.#first, nowMs)) {
       this.#removeOldest();
     }
-    for (; this.count >= keysMax; this.evicted++) this.#removeOldest();
+    while (this.count >= keysMax) {
+      if (!this.#isOver(this.#first, nowMs)) this.evicted++;
+      this.#removeOldest();
+    }
     if (this.count === this.#older.length) {
       this.#grow(Math.min(keysMax, Math.max(64, 2 * this.count)));
     }

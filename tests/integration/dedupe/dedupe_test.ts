@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
-import { SourceClient } from "@conveyor/grpc";
+import { CheckpointClient, SourceClient } from "@conveyor/grpc";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import {
   HostedRouter,
@@ -147,6 +147,38 @@ Deno.test("a reset of a buffer sends again what has passed a blocked record", as
   await router.apply(pipeline(0));
   await router.ctl("enable", "p");
   assertEquals(await send(4, 5), "0 1 2 4 6");
+});
+
+Deno.test("after a reset of a buffered producer, a dedupe stage passes a key once, also over a restart", async () => {
+  await using router = await HostedRouter.start();
+  const files = new Files(router);
+  await router.apply(
+    `{ id: p, enabled: true, buffer: { disk: { partitions: 1 } }, edges: [in -> new -> write], stages: [
+      { id: in, source: shop },
+      { id: new, dedupe: { key: json.id, within: 1h } },
+      { id: write, connector: { file: { path: out.jsonl } } }] }`,
+  );
+  let n = 0;
+  const send = async (first: number, ...ids: number[]) => {
+    await using shop = await SourceClient.connect(router.url, "shop", {
+      replays: true,
+    });
+    await shop.push(ids.map((id, at) => ({
+      id: { sequenceNumber: BigInt(first + at), idempotencyKey: `order-${id}` },
+      json: { id, n: n++ },
+    })));
+    await files.arrived(ids.at(-1)!);
+    return files.written.map((row) => row.n).join(" ");
+  };
+  assertEquals(await send(1, 1, 2), "0 1");
+  await using checkpoints = await CheckpointClient.connect(router.url);
+  await until(async () =>
+    (await checkpoints.resumePositions("shop")).get(0) === 3n
+  );
+  await checkpoints.resetOffset("shop", 0n);
+  assertEquals(await send(1, 1, 2, 1, 3), "0 1 2 3 5");
+  await router.restart("SIGTERM");
+  assertEquals(await send(5, 1, 3, 4), "0 1 2 3 5 8");
 });
 
 Deno.test("a dedupe stage loses no key when its router is killed at random points", async () => {

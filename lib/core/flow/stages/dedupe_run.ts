@@ -146,7 +146,7 @@ export class DedupeRun {
     this.#settings = settings;
     this.#clock = ports.keys?.clock ?? ports.clock;
     this.#readKey = keyReader(settings.key);
-    this.#owners = new KeyOwners(stage.run, settings);
+    this.#owners = new KeyOwners(stage.run, settings, stage.settings.id);
     const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
     const behind = reachable(next, [stage.settings.index]);
     this.#owner = {
@@ -267,8 +267,8 @@ export class DedupeRun {
 
   /** A retry of the record that owns a key is no duplicate. */
   #isDuplicate(digest: Digest, identity: number): boolean {
-    const nowMs = this.#clock.nowMs();
-    const owner = this.#keys.table.ownerOf(digest, nowMs);
+    // The stored keys can correct the clock, so they are opened first.
+    const owner = this.#keys.table.ownerOf(digest, this.#clock.nowMs());
     return owner !== undefined && owner !== identity;
   }
 
@@ -358,6 +358,7 @@ export class DedupeRun {
   #catchUp(): void {
     this.#isDue = false;
     this.#memory?.save();
+    this.#owners.save();
     const dropped: number[] = [];
     for (const duplicates of this.#released.splice(0)) {
       this.#decideAgain(duplicates, dropped);

@@ -8,14 +8,17 @@
  * records then match the owner, so the stage also notes the keys that have passed in this rewind.
  *
  * After a reset of the shop itself, the buffer gets order 7 again, and does not say that it is the first record. So
- * each record that matches the owner passes, unless the stage has noted its key since that reset.
+ * each record that matches the owner passes, unless the stage has noted its key since that reset. These notes have
+ * a memory of their own, so they last as the keys do.
  */
 import type { Digest } from "../../dedupe/digest.ts";
 import { type KeyLimits, KeyTable } from "../../dedupe/key_table.ts";
+import { sinceResetId } from "../../dedupe/memory_ids.ts";
 import { identityReader, repeatsKeys } from "../../dedupe/record_keys.ts";
 import { readerSuffix } from "../../topology/buffer_stages.ts";
 import type { Origin } from "../acks/ack_tracker.ts";
 import type { Rewound } from "../acks/inbound_batch.ts";
+import type { KeyMemory } from "../ports.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 
 type IdentityOf = ReturnType<typeof identityReader>;
@@ -28,14 +31,15 @@ export class KeyOwners {
   /** The names of the sources of such a buffer. */
   readonly #sourceNames: readonly string[];
   readonly #limits: KeyLimits;
+  readonly #stageId: string;
   /** The latest reset of these sources, or 0. */
   #epoch = 0;
   /** The owner of each key is the id of the rewind. */
   #passed: KeyTable | undefined;
-  /** The keys whose records have arrived in that epoch. */
-  #sinceReset: KeyTable | undefined;
+  /** The keys whose records have arrived in that epoch, by `#noteOf`. */
+  #sinceReset: KeyMemory | undefined;
 
-  constructor(run: PipelineScope, limits: KeyLimits) {
+  constructor(run: PipelineScope, limits: KeyLimits, stageId: string) {
     const { pipeline } = run;
     const buffered = pipeline.sources.filter((source) =>
       repeatsKeys(source) &&
@@ -48,6 +52,7 @@ export class KeyOwners {
       : undefined;
     this.#sourceNames = buffered.map(({ selector }) => selector.serviceName);
     this.#limits = limits;
+    this.#stageId = stageId;
   }
 
   /** Call it for each batch. */
@@ -59,7 +64,11 @@ export class KeyOwners {
     const epoch = Math.max(0, ...epochs);
     if (epoch === this.#epoch) return;
     this.#epoch = epoch;
-    this.#sinceReset = new KeyTable(this.#limits);
+    this.#sinceReset ??= keys!.memoryOf(
+      pipeline.id,
+      sinceResetId(this.#stageId),
+      this.#limits,
+    );
   }
 
   /** What the stage compares with the owner of a key. A replayed dead letter has no window. */
@@ -69,7 +78,7 @@ export class KeyOwners {
     nowMs: number,
   ): number {
     const isAgain = batch.rewound !== undefined || window === undefined ||
-      this.#sinceReset && this.#sinceReset.ownerOf(digest, nowMs) === undefined;
+      this.#isFirstSinceReset(digest, nowMs);
     return (isAgain && this.#lastingOf || this.#identityOf)(batch.view, place);
   }
 
@@ -88,6 +97,22 @@ export class KeyOwners {
   }
 
   noteArrived(digest: Digest, nowMs: number): void {
-    this.#sinceReset?.add(digest, 0, nowMs);
+    this.#sinceReset?.table.add(this.#noteOf(digest), 0, nowMs);
+  }
+
+  /** Stores the notes of `noteArrived`. */
+  save(): void {
+    this.#sinceReset?.save();
+  }
+
+  #isFirstSinceReset(digest: Digest, nowMs: number): boolean {
+    if (this.#epoch === 0) return false;
+    return this.#sinceReset!.table.ownerOf(this.#noteOf(digest), nowMs) ===
+      undefined;
+  }
+
+  /** Differs for each reset. */
+  #noteOf(digest: Digest): Digest {
+    return { ...digest, a: digest.a ^ this.#epoch };
   }
 }

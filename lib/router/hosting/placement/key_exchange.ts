@@ -22,11 +22,8 @@ import { dedupeStagesIn } from "../../../core/cluster/state/pipeline_outline.ts"
 import type { State } from "../../../core/cluster/state/state.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { KeyFile } from "../../../core/dedupe/key_file.ts";
-import {
-  entryBytes,
-  type KeyTable,
-  shiftTimes,
-} from "../../../core/dedupe/key_table.ts";
+import { entryBytes, type KeyTable } from "../../../core/dedupe/key_table.ts";
+import { memoryIdsOf } from "../../../core/dedupe/memory_ids.ts";
 import type { ChannelPool } from "../../../core/net/channel_pool.ts";
 import type { DedupeFiles } from "../stages/dedupe_files.ts";
 import { KeyFeed } from "./key_feed.ts";
@@ -78,7 +75,7 @@ export class KeyExchange {
     for (const nodeId of nodeIds) this.#missed.delete(nodeId);
     await Promise.all(
       pipelines.flatMap(({ pipelineId, config }) =>
-        dedupeStagesIn(config).map((stageId) => {
+        dedupeStagesIn(config).flatMap(memoryIdsOf).map((stageId) => {
           const name = JSON.stringify([pipelineId, stageId, nodeIds]);
           if (!this.#queued.has(name)) {
             this.#last = this.#last.then(() => {
@@ -123,8 +120,7 @@ export class KeyExchange {
       );
     }
     const { clock } = this.#parts.files;
-    shiftTimes(entries, clock.nowMs() - nowMs);
-    file.append(entries);
+    file.append(entries, nowMs);
     const refetchAtMs = this.#missed.get(stage.nodeId) ?? Infinity;
     if (clock.monotonicMs() >= refetchAtMs) void this.fetchFrom([stage.nodeId]);
   }
@@ -243,7 +239,7 @@ export class KeyExchange {
 
   #fileOf(pipeline: Readonly<Pipeline>, stageId: string): KeyFile | undefined {
     const { hosted } = storedPlan(pipeline).pipeline?.stages
-      .find(({ id }) => id === stageId)?.selector ?? {};
+      .find(({ id }) => memoryIdsOf(id).includes(stageId))?.selector ?? {};
     return hosted?.kind === "dedupe"
       ? this.#parts.files.memoryOf(pipeline.pipelineId, stageId, hosted)
       : undefined;

@@ -13,6 +13,7 @@ import type { State } from "../../../core/cluster/state/state.ts";
 import { KeyClock } from "../../../core/dedupe/key_clock.ts";
 import { KeyFile } from "../../../core/dedupe/key_file.ts";
 import type { KeyLimits, KeyTable } from "../../../core/dedupe/key_table.ts";
+import { memoryIdsOf } from "../../../core/dedupe/memory_ids.ts";
 import { progressName } from "../../../core/flow/admission/progress_name.ts";
 import type { KeyPort } from "../../../core/flow/ports.ts";
 import { dedupeKeysMax } from "../../../core/limits.ts";
@@ -45,6 +46,10 @@ export class DedupeFiles implements KeyPort {
     this.clock.onMoved = (...jump) => {
       for (const file of this.#files.values()) file?.shift(...jump);
     };
+    this.clock.revivesKeys = (wallMs, startMs) =>
+      this.#files.values().some((file) =>
+        file?.fits(wallMs) && !file.fits(startMs)
+      );
     unlessMissing(this.#folder, () => {
       for (const { name } of Deno.readDirSync(this.#folder)) {
         if (namePattern.test(name)) this.#files.set(name, undefined);
@@ -61,7 +66,6 @@ export class DedupeFiles implements KeyPort {
     const file = this.#files.get(name) ??
       this.#open(name, { pipelineId, createdAtMs, stageId }, limits);
     file.table.limits = limits;
-    this.#files.set(name, file);
     return file;
   }
 
@@ -95,12 +99,14 @@ export class DedupeFiles implements KeyPort {
   #open(name: string, stage: GetKeysRequest, limits: KeyLimits): KeyFile {
     const file = new KeyFile(`${this.#folder}/${name}`, limits, this.clock);
     file.onSaved = (added) => this.onArrived?.(stage, file.table, added);
+    this.#files.set(name, file);
+    this.clock.lookAgain();
     return file;
   }
 }
 
 function fileNames({ pipelineId, createdAtMs, config }: Pipeline): string[] {
-  return dedupeStagesIn(config)
+  return dedupeStagesIn(config).flatMap(memoryIdsOf)
     .map((stageId) => nameOf(pipelineId, createdAtMs, stageId));
 }
 

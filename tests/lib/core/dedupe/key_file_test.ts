@@ -87,3 +87,24 @@ Deno.test(
     assertEquals(again.known(1, 2), [1, 2]);
   }),
 );
+
+Deno.test(
+  "KeyFile lets no key of another router last longer for a late call, or for a clock that is ahead",
+  withFile((path, time, open) => {
+    using file = open();
+    using other = new Opened(`${path}.other`, time);
+    const hourMs = 3_600_000;
+    const feed = (key: number, errorMs: number) => {
+      const sentMs = time.nowMs() + errorMs;
+      other.table.add(digest(key), key, sentMs);
+      file.append(other.table.copies(1)[0], sentMs);
+    };
+    feed(1, -hourMs / 2);
+    feed(2, hourMs / 2);
+    assertEquals(file.known(1, 2), [1, 2]);
+    time.pass(hourMs / 2);
+    assertEquals(file.known(1, 2), [2]);
+    time.pass(hourMs / 2);
+    assertEquals(file.known(1, 2), []);
+  }),
+);
