@@ -54,6 +54,10 @@ import { startServices } from "./start/start_services.ts";
 import { StartedParts } from "./start/started_parts.ts";
 import { outdatedPipelines } from "./problems/outdated_pipelines.ts";
 import { invalidPipelines } from "./problems/process_finders.ts";
+import {
+  readReplayNotes,
+  storeReplayNotes,
+} from "./dead_letters/replay_notes.ts";
 import { followRenames } from "./follow_renames.ts";
 
 /** Election timeouts without a leader. Then the router is not ready. */
@@ -124,6 +128,12 @@ export class RunningRouter {
     if (this.#readiness?.wasReady) await this.#leaveBalancer();
     const drainEndsAtMs = performance.now() + this.#options.drainTimeoutMs;
     await this.#drain();
+    const { flow, letters } = this.#records!;
+    storeReplayNotes(
+      this.#options.dataDir,
+      flow.replayer.receipts,
+      (id) => letters.has(id),
+    );
     await Promise.all([
       this.#records!.placement?.keys.handOver(),
       // It cannot tell a scale-down from a restart.
@@ -196,6 +206,7 @@ export class RunningRouter {
     options.guard.access.facts = nameFactsOf(state);
     started.add(followRenames(node.replicated, options.guard));
     const records = this.#records = await startRecords(options, node, started);
+    records.flow.replayer.left = readReplayNotes(options.dataDir);
     const own = new OwnAddress({
       ...node,
       configured: ownAddressOf(options),

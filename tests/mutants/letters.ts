@@ -85,4 +85,34 @@ export const letterMutants: readonly Mutant[] = [
     "this.#unread = undefined;",
     "this.#unread = undefined; this.#stopping.abort();",
   ),
+  {
+    name: "replay receipts count for a changed record",
+    job: "lib/core/flow/replay_receipts",
+    filter: "changed record",
+    edits: [{
+      file: "lib/core/flow/admission/replayer.ts",
+      from: "left?.start === start",
+      to: "left",
+    }],
+  },
+  {
+    name: "replay receipts count for a refused record",
+    job: "lib/core/flow/replay_receipts",
+    filter: "has refused",
+    edits: [{
+      file: "lib/core/flow/admission/replay_receipts.ts",
+      from: "if (failure || refusal) continue;",
+      to: "",
+    }],
+  },
+  {
+    name: "replay receipts are not read at a start",
+    job: "integration/pipelines/clean_stops",
+    filter: "to two sinks",
+    edits: [{
+      file: "lib/router/running_router.ts",
+      from: "records.flow.replayer.left = readReplayNotes(options.dataDir);",
+      to: "",
+    }],
+  },
 ];

@@ -166,6 +166,10 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     return this.#intake.shut(ms);
   }
 
+  has(id: string): boolean {
+    return this.#parts.index.get(id) !== undefined;
+  }
+
   /** Reads a dead letter; undefined if it is not stored. */
   async get(id: string): Promise<KeptLetter | undefined> {
     checkOpen(this.#closing !== undefined);

@@ -105,6 +105,8 @@ export interface ReplayHistory {
   /** The version that counts it among its replays. */
   run: { replays: number };
   readonly letterId: string;
+  /** As `startDigest`. */
+  readonly start: string;
   readonly attempts: number;
   /** In ms since the epoch. */
   readonly firstFailureMs: number;

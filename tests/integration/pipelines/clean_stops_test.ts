@@ -163,3 +163,34 @@ Deno.test("a stop finishes the open call of a backlog and of a replay", async ()
     assertEquals(await each.mended(300), [upTo(300), upTo(300)], each.id);
   }
 });
+
+Deno.test("a replay to two sinks repeats nothing after a stop while one is down", async () => {
+  await using router = await HostedRouter.start({
+    args: ["--drain-timeout-ms", "1000"],
+    port: freePort(),
+  });
+  await using shop = await TwoSinks.start(router, "shop");
+  const apply = (body: string) =>
+    shop.applyStages([{ id: "in", ...shop.file() }, {
+      id: "split",
+      function: `export default (r) => { ${body} }`,
+      on_error: "dead_letter",
+    }]);
+  await apply("throw new Error('no')");
+  shop.put(3);
+  await until(async () =>
+    (await router.stage("shop", "split"))?.recordsDeadLettered === 3n
+  );
+  await apply("return [0, 0.5].map((it) => ({ json: { n: r.json.n + it } }))");
+  shop.book.isDown = true;
+  const replayAll = () => router.ctl("letters", "replay", "--stage", "split");
+  const first = replayAll();
+  await until(async () =>
+    (await router.stage("shop", "mail"))?.recordsProcessed === 6n
+  );
+  await router.restart("SIGTERM", () => first);
+  shop.book.isDown = false;
+  await replayAll();
+  const parts = upTo(3).flatMap((n) => [n, n + 0.5]);
+  assertEquals(await shop.mended(3.5), [parts, parts]);
+});

@@ -20,6 +20,7 @@ export const stateFolders: readonly string[] = [
 const stateFiles = [
   "(raft|letters)\\.(kv(\\.new)?(-wal|-shm|-journal)?|mark)",
   "(letters\\.)?lock",
+  "letters\\.replayed",
   "recover\\.(order|answer)",
   "owner\\.token",
   "problems\\.json",

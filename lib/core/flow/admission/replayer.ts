@@ -11,6 +11,7 @@ import type { SentOn } from "../../topology/replay_routes.ts";
 import { targetsOf } from "../../topology/route.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import { Outcome } from "../acks/inbound_batch.ts";
+import type { Passage } from "../acks/passage.ts";
 import { type Failure, stopping } from "../failure.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { WireError } from "../../../../proto/wire.ts";
@@ -19,6 +20,11 @@ import type { FlowContext, ReplayHistory } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { LetterCause } from "../replay_errors.ts";
+import {
+  type ReplayReceipts,
+  runningReceipts,
+  startDigest,
+} from "./replay_receipts.ts";
 import type { StageEntry } from "./stage_entry.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
@@ -82,6 +88,8 @@ const recordTag = 0x12;
 const framingBytesMax = 6;
 
 export class Replayer {
+  /** What the replays before the last stop have left, by the ids of their dead letters. */
+  left: ReadonlyMap<string, ReplayReceipts> = new Map();
   readonly #context: FlowContext;
   readonly #pipelines: Pipelines;
   readonly #entry: StageEntry;
@@ -129,6 +137,12 @@ export class Replayer {
       this.#enter(running, replays.slice(0, running.length), bytes);
     }
     return outcomes;
+  }
+
+  /** `left`, with the receipts of the running replays. */
+  get receipts(): ReadonlyMap<string, ReplayReceipts> {
+    const { tracker, replays } = this.#context;
+    return new Map([...this.left, ...runningReceipts(tracker, replays)]);
   }
 
   /** Only a single record may exceed the room of an empty account. */
@@ -181,6 +195,9 @@ export class Replayer {
       account: this.#accountOf(running[0]!.run),
       lineage: Float64Array.from(replays, ({ lineage }) => lineage),
       checksums: Uint32Array.from(replays, (it) => it.checksum ?? noChecksum),
+      passages: this.left.size > 0
+        ? running.map((each) => this.#passageOf(each))
+        : undefined,
       send: (buffer) => this.#send(running, buffer),
       acked: ({ fresh, freshCount, outcomes }) => {
         for (const place of fresh.subarray(0, freshCount)) {
@@ -189,6 +206,11 @@ export class Replayer {
       },
       done: () => running.forEach((each) => this.#end(each, Outcome.Rejected)),
     });
+  }
+
+  #passageOf({ letterId, start }: Running): Passage | undefined {
+    const left = this.left.get(letterId);
+    return left?.start === start ? new Set(left.receipts) : undefined;
   }
 
   #batchOf(replays: readonly Replay[], bytes: number): RecordView {
@@ -229,6 +251,8 @@ export class Replayer {
 function runningOf(
   {
     letterId,
+    record,
+    lineage,
     attempts,
     firstFailureMs,
     sourceRecord,
@@ -240,8 +264,10 @@ function runningOf(
   { run, stage, hasPassed }: Start,
   resolve: Running["resolve"],
 ): Running {
+  const { id } = run.pipeline.stages[stage]!;
   return {
     letterId,
+    start: startDigest(record, [id, hasPassed, lineage, attempts]),
     attempts,
     firstFailureMs,
     sourceRecord,

@@ -20,6 +20,8 @@ export interface Entry {
   readonly lineage: number | Float64Array;
   /** As in an InboundBatch. */
   readonly checksums?: Uint32Array | undefined;
+  /** As in an InboundBatch. */
+  readonly passages?: InboundBatch["passages"];
   /** The records that the sending sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
   /** Withdraws the records of this entry alone. */
@@ -69,6 +71,7 @@ export class StageEntry implements BatchSender {
       : this;
     const batch = new InboundBatch(sender, view, context, lineage);
     batch.checksums = entry.checksums;
+    batch.passages = entry.passages;
     tracker.register(batch);
     this.#open.set(batch, entry);
     if (count === 0) {

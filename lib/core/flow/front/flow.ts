@@ -65,13 +65,13 @@ export class Flow implements AsyncDisposable {
   readonly counters: FlowCounters = new FlowCounters();
   readonly taps: FlowContext["taps"] = new Set();
   readonly repairer: Repairer;
+  readonly replayer: Replayer;
   readonly crowding: Crowding;
   readonly #context: FlowContext;
   readonly #sources: Sources;
   readonly #pipelines: Pipelines;
   readonly #committer: OffsetCommitter;
   readonly #entry: StageEntry;
-  readonly #replayer: Replayer;
   readonly #receiver: Receiver;
   readonly #sessions: Set<SourceSession> = new Set();
   /** Sessions that wait for room. */
@@ -110,7 +110,7 @@ export class Flow implements AsyncDisposable {
     this.#sources = new Sources(this.#context, this.#pipelines);
     this.#committer = new OffsetCommitter(this.#context);
     const entry = this.#entry = new StageEntry(this.#context);
-    this.#replayer = new Replayer(this.#context, this.#pipelines, entry);
+    this.replayer = new Replayer(this.#context, this.#pipelines, entry);
     this.#receiver = new Receiver(this.#context, this.#pipelines, entry);
     this.repairer = new Repairer(this.#context, this.#pipelines);
     this.crowding = new Crowding({
@@ -354,7 +354,7 @@ export class Flow implements AsyncDisposable {
 
   /** As `Replayer.replayFirst`. */
   replayFirst(replays: readonly Replay[]): Promise<ReplayOutcome>[] {
-    return this.#replayer.replayFirst(replays);
+    return this.replayer.replayFirst(replays);
   }
 
   /**
