@@ -730,7 +730,7 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name: "resends: flow trusts the old number of a client",
   job: "integration/producers/resends",
-  filter: "a client is",
+  filter: "a client",
   edits: [{
     file: "lib/core/flow/admission/admission.ts",
     from: "retries?.mayBeOutdated(window, place)",

@@ -1,0 +1,22 @@
+import { assertEquals } from "@std/assert";
+import { RetryScope } from "../../../../../lib/core/flow/admission/retry_scope.ts";
+
+Deno.test("a scope outlasts a pause and a delete, and ends with a new pipeline", () => {
+  const scope = new RetryScope();
+  let last: number | undefined;
+  const changesFor = (...ids: string[]) => {
+    const before = last;
+    last = scope.idFor(ids.map((id) => ({ run: { pipeline: { id } } })));
+    return last !== before;
+  };
+  changesFor("a", "b");
+  assertEquals([changesFor("a"), changesFor(), changesFor("b", "a")], [
+    false,
+    false,
+    false,
+  ]);
+  scope.pipelineDeleted("b");
+  assertEquals([changesFor("a"), changesFor("a", "b")], [false, true]);
+  scope.end();
+  assertEquals([changesFor("a"), changesFor("a")], [true, false]);
+});
