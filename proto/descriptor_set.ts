@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "fc5db21607b306e86a3655728bdbdf8e6d3fe1c2777fb9f66b301ec4abee4836";
+  "5c00f64f0c86bebe476b6e2db5bc56a086989c460867e2b52a99debb0d1dbc4a";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -34,7 +34,7 @@ export interface DeadLettersMethods {
   };
   /**
    * The running replays of a router, and those that have ended last. A restart
-   * forgets them.
+   * forgets all but those that it has cut off.
    */
   listReplays: {
     request: ListReplaysRequest;
@@ -179,8 +179,8 @@ export interface DeadLetter {
    */
   errorCode: string;
   /**
-   * Why the record fails. The error of a replay replaces it, unless that says
-   * less about the record, as an outage does.
+   * Why the record fails. The error of a replay replaces it, unless that is an
+   * outage.
    */
   errorMessage: string;
   /** Number of attempts, replays included. */

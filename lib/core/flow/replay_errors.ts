@@ -4,7 +4,7 @@
  *
  *   INVALID_ARGUMENT: no total    the first error
  *   UNAVAILABLE: sink is down     says less about the record, so "no total" stays
- *   INVALID_ARGUMENT: no price    replaces it, and "no total" stays as `firstError`
+ *   UNKNOWN: price is undefined   replaces it, and "no total" stays as `firstError`
  */
 import { blame } from "../../base/blame.ts";
 import { isUnrouted } from "../../base/released_texts.ts";
@@ -32,10 +32,10 @@ export function errorsAfterReplay(
   return isFirst ? errors : { ...errors, firstError };
 }
 
-/** How much an error says about its record. */
+/** How much an error says about its record. An exception can be about it, and an outage is not. */
 function weightOf({ errorCode }: Errors): number {
   const blamed = blame({ code: codeNamed(errorCode) });
-  return blamed === "record" ? 2 : blamed === "either" ? 1 : 0;
+  return blamed === "record" || blamed === "either" ? 1 : 0;
 }
 
 function textOf({ errorCode, errorMessage }: Errors): string {

@@ -17,6 +17,7 @@ import type {
   MovedDeadLetters,
   MoveDeadLettersRequest,
   ReplayDeadLettersRequest,
+  ReplayJob,
   ReplayJobs as JobList,
   SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
@@ -39,7 +40,7 @@ import {
 import { audit, authorOf } from "../handlers/audit.ts";
 import { keepingBuffers } from "./keeping_buffers.ts";
 import type { LetterMover, LetterMoverParts } from "./letter_mover.ts";
-import { ReplayCounts, type ReplayJob, type Result } from "./replay_job.ts";
+import { ReplayCounts, type Result } from "./replay_job.ts";
 import { ReplayJobs, type ReplayJobsParts } from "./replay_jobs.ts";
 import type { GetBlocked } from "./blocked_record.ts";
 import type { SetAside } from "./set_aside.ts";
@@ -59,6 +60,7 @@ export interface ClusterLetterParts extends LetterMoverParts {
   readonly setAside: SetAside;
   readonly getBlocked: GetBlocked;
   readonly effectOf: ReplayJobsParts["effectOf"];
+  readonly runningReplays: ReplayJobsParts["runningReplays"];
 }
 
 /** The dashboard calls without a peer, and logs its own audit lines. */
@@ -187,7 +189,7 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   ): Promise<JobList> {
     const request = this.#limited(asked, context);
     return await this.#call(methods.listReplays, request, context) ??
-      { jobs: this.#jobsOf(request).map(({ progress }) => progress) };
+      { jobs: this.#jobsOf(request) };
   }
 
   async cancelReplay(
@@ -203,23 +205,24 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   }
 
   #cancel(request: CancelReplayRequest, author: string): CancelReplayResponse {
-    const job = this.#jobsOf(request)
-      .find(({ progress }) => progress.replayId === request.replayId);
+    const { replayId } = request;
+    const find = () =>
+      this.#jobsOf(request).find((job) => job.replayId === replayId);
     const reason = `The replay was cancelled by ${author}`;
-    job?.stop(new ConveyorError(Code.Aborted, reason));
-    return { job: job?.progress };
+    if (find()) {
+      this.jobs.stop(replayId, new ConveyorError(Code.Aborted, reason));
+    }
+    return { job: find() };
   }
 
-  #jobsOf({ filter = noFilter }: Filtered): readonly ReplayJob[] {
+  #jobsOf({ filter = noFilter }: Filtered): ReplayJob[] {
     const { pipelineId, only } = filter;
     const facts = nameFactsOf(this.#parts.replicated.state);
     const reach = only ? new Reach(NamePatterns.of(only), facts) : undefined;
     const matches = (id: string): boolean =>
       (!pipelineId || id === pipelineId) &&
       reach?.has(id, "pipeline") !== false;
-    return this.jobs.all.filter((job) =>
-      job.progress.pipelineIds.every(matches)
-    );
+    return this.jobs.all.filter((job) => job.pipelineIds.every(matches));
   }
 
   search(

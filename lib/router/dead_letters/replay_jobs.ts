@@ -28,8 +28,9 @@ import type { Effect } from "../../core/topology/types.ts";
 import { audit, authorOf } from "../handlers/audit.ts";
 import { storedPlace } from "../handlers/shown_calls.ts";
 import { ReplayJob, type ReplayRun, type Result } from "./replay_job.ts";
+import type { RunningReplays } from "./running_replays.ts";
 
-/** Replays of dead letters that a router lists after their end. It forgets the oldest. */
+/** Replays of dead letters that a router lists after their end. It forgets those that have ended first. */
 const endedReplaysKept = 20;
 
 /** Reaches the dead letters of the router that a filter names. */
@@ -53,6 +54,8 @@ export interface ReplayJobsParts {
   readonly nodeId: number;
   readonly state: State;
   readonly holders: LetterHolders;
+  /** Absent for a router without ports, whose replays end with their command. */
+  readonly runningReplays: RunningReplays | undefined;
   readonly effectOf: (pipeline: string, stage: string) => Effect | undefined;
 }
 
@@ -74,15 +77,24 @@ export interface ReplayOrder {
 export class ReplayJobs {
   readonly #parts: ReplayJobsParts;
   readonly #jobs: Set<ReplayJob> = new Set();
+  /** In the order of their ends. */
+  readonly #ended: ReplayJob[] = [];
   #lastIdMs = 0;
 
   constructor(parts: ReplayJobsParts) {
     this.#parts = parts;
   }
 
-  /** Oldest first. */
-  get all(): readonly ReplayJob[] {
-    return [...this.#jobs];
+  /** Oldest first, with those that an earlier run of the router has left. */
+  get all(): readonly JobMessage[] {
+    const own = Array.from(this.#jobs, ({ progress }) => progress);
+    return [...this.#parts.runningReplays?.cutOff ?? [], ...own];
+  }
+
+  /** Lets a running replay start no further dead letters. */
+  stop(replayId: string, reason: ConveyorError): void {
+    this.#jobs.values().find(({ progress }) => progress.replayId === replayId)
+      ?.stop(reason);
   }
 
   /** FailedPrecondition if the replay needs `force`. Nothing is replayed then. */
@@ -110,7 +122,7 @@ export class ReplayJobs {
     if (isListed && by.peer !== "loopback") {
       log("letters replay start", { letters: total });
     }
-    const job = new ReplayJob({
+    const job: ReplayJob = new ReplayJob({
       replayId,
       pipelineIds: [...new Set(groups.map(({ pipelineId }) => pipelineId))],
       author: authorOf(by),
@@ -122,19 +134,24 @@ export class ReplayJobs {
       isFollowed: order.isFollowed,
       onEnd: (progress) => {
         log("letters replay", auditedCounts(progress));
-        this.#forgetOldest();
+        if (isListed) this.#noteEnd(job);
       },
     });
-    if (isListed) this.#jobs.add(job);
+    if (isListed) {
+      this.#jobs.add(job);
+      this.#noteRunning();
+    }
     return job;
   }
 
   /** Ends all jobs, so that the audit log has their counts. Idempotent. */
-  close(): void {
+  async close(): Promise<void> {
+    const noted = this.#parts.runningReplays?.close();
     for (const job of this.#jobs) {
       job.stop(new ConveyorError(Code.Unavailable, "The router has stopped"));
       job.end();
     }
+    await noted;
   }
 
   async #find(search: Search, signal: AbortSignal): Promise<DeadLetterGroup[]> {
@@ -195,9 +212,18 @@ export class ReplayJobs {
     return `${this.#lastIdMs.toString(36)}-${this.#parts.nodeId}`;
   }
 
-  #forgetOldest(): void {
-    const ended = this.all.filter(({ isRunning }) => !isRunning);
-    for (const job of ended.slice(0, -endedReplaysKept)) this.#jobs.delete(job);
+  #noteEnd(job: ReplayJob): void {
+    this.#ended.push(job);
+    if (this.#ended.length > endedReplaysKept) {
+      this.#jobs.delete(this.#ended.shift()!);
+    }
+    this.#noteRunning();
+  }
+
+  #noteRunning(): void {
+    this.#parts.runningReplays?.keep(() =>
+      this.all.filter(({ ended }) => !ended)
+    );
   }
 }
 

@@ -1,8 +1,10 @@
 /** Starts the list of problems of a router, with its finders and its history. */
 import { systemClock as clock } from "../../base/clock.ts";
 import { systemScheduler as scheduler } from "../../base/scheduler.ts";
-import { privateFileMode } from "../../core/cluster/store/private_files.ts";
-import { readFile } from "../../core/cluster/store/replace_file.ts";
+import {
+  readFile,
+  replaceInBackground,
+} from "../../core/cluster/store/replace_file.ts";
 import { ProblemHistory } from "../../core/monitoring/problems/history.ts";
 import { ProblemList } from "../../core/monitoring/problems/problem_list.ts";
 import { shownIds } from "../../pipelines/plan/shown_ids.ts";
@@ -49,15 +51,4 @@ export async function startProblems(
     ...processFinders({ ...parts, clock, guard, shownId }),
   );
   return list;
-}
-
-/** A slow disk must not hold up the event loop. */
-async function replaceInBackground(path: string, text: string): Promise<void> {
-  const draft = `${path}.new`;
-  await Deno.writeTextFile(draft, text, { mode: privateFileMode });
-  {
-    using file = await Deno.open(draft, { write: true });
-    await file.sync();
-  }
-  await Deno.rename(draft, path);
 }

@@ -6,6 +6,7 @@ import { TailHandler } from "../handlers/admin/tail_handler.ts";
 import { holdingSidecars } from "../holding_sidecars.ts";
 import { getBlocked } from "../dead_letters/blocked_record.ts";
 import { LetterReplays } from "../dead_letters/letter_replays.ts";
+import { RunningReplays } from "../dead_letters/running_replays.ts";
 import { setAside } from "../dead_letters/set_aside.ts";
 import { PublicServices } from "../public_services.ts";
 import { requireRoomForMember } from "../members/local_buffers.ts";
@@ -26,6 +27,7 @@ export async function startServices(
     ...records,
     plaintextRule: guard.plaintextRule,
     replays: new LetterReplays(state, flow),
+    runningReplays: local ? undefined : await RunningReplays.open(dataDir),
     setAside: (...call) => setAside({ ...node, flow, dial }, ...call),
     getBlocked: (...call) => getBlocked({ ...node, flow, dial }, ...call),
     tails: new TailHandler(flow.taps, node, dial),

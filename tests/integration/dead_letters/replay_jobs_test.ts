@@ -190,7 +190,10 @@ Deno.test("the first error stays through an outage, and through another refusal"
   const down = new ConveyorError(Code.Unavailable, "down");
   const noPrice = new ConveyorError(Code.InvalidArgument, "no price");
   assertMatch(await after(down), /down\|no total\|$/);
-  assertMatch(await after(new Error("bug")), /bug\|no total\|$/);
+  assertMatch(
+    await after(new Error("bug")),
+    /bug\|.*bug\|INVALID_ARGUMENT: no total$/,
+  );
   assertMatch(await after(noPrice), /\|no price\|INVALID_ARGUMENT: no total$/);
   assertMatch(await after(down), /\|no price\|INVALID_ARGUMENT: no total$/);
 });
@@ -222,4 +225,20 @@ Deno.test("a replay of a file into a table with a key needs --force", async () =
   assertEquals(await table(), "id,n\n1,2\n");
   await folder.shell(`${copy} --replay ${file} --force`);
   assertEquals(await table(), "id,n\n1,2\n2,9\n");
+});
+
+Deno.test("a long replay stays listed after its end, whatever has ended meanwhile", async () => {
+  await using shop = await maskedShop();
+  await shop.push(3);
+  const release = holdLedger(shop);
+  await startAndLeave(shop, 3);
+  for (let n = 0; n < 25; n++) {
+    await Array.fromAsync(shop.letters.replay({ pipelineId: "shop" }));
+  }
+  release();
+  await until(async () =>
+    (await countsOf(shop)).every((job) => job.at(-1) === "ended")
+  );
+  const jobs = await countsOf(shop);
+  assertEquals([jobs.length, jobs[0]], [20, [3, 0, 0, 0, "ended"]]);
 });

@@ -23,7 +23,7 @@ const stateFiles = [
   "letters\\.replayed",
   "recover\\.(order|answer)",
   "owner\\.token",
-  "problems\\.json",
+  "(problems|replays)\\.json",
   "copy|last-run|met|numbered|opened|released|replaced|served|writing",
 ];
 

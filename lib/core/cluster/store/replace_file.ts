@@ -32,3 +32,17 @@ export async function readFile(path: string): Promise<string | undefined> {
     throw error;
   }
 }
+
+/** Like `replaceFile`, but a slow disk does not hold up the event loop. */
+export async function replaceInBackground(
+  path: string,
+  text: string,
+): Promise<void> {
+  const draft = `${path}.new`;
+  await Deno.writeTextFile(draft, text, { mode: privateFileMode });
+  {
+    using file = await Deno.open(draft, { write: true });
+    await file.sync();
+  }
+  await Deno.rename(draft, path);
+}

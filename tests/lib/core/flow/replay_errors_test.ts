@@ -22,6 +22,11 @@ Deno.test("errorsAfterReplay() keeps an error that says more, but only at its ow
     ...bad,
     firstError: "UNAVAILABLE: down",
   });
+  const thrown = { errorCode: "UNKNOWN", errorMessage: "price is undefined" };
+  assertEquals(errorsAfterReplay(at("a", bad), at("a", thrown)), {
+    ...thrown,
+    firstError,
+  });
   // The message of an unrouted record makes its next replay skip the stage.
   const unrouted = { ...bad, errorMessage: letters.noRoute };
   assertEquals(
