@@ -248,8 +248,10 @@ export class RunningRouter {
       ...options,
       ...node,
       own: services.own,
-      grpcUrl: () =>
-        listenerUrl(this.#addresses?.grpc ?? options.grpcAddr, node.useTls),
+      grpcUrl: (origin) => {
+        const bound = this.#addresses?.grpc ?? options.grpcAddr;
+        return listenerUrl(reachedAt(bound, origin), node.useTls);
+      },
     });
     if (node.presence) started.add(node.presence).start();
     started.add(await becomeMember(options, metadata, signal));

@@ -10,7 +10,11 @@ import { rowsMax } from "./limits.ts";
 import type { Banner, ProblemRow, Rows, Severity } from "./types.ts";
 
 /** The banner of one pipeline also has the problems of the cluster, as they can stop it or hide its own. */
-export function bannerOf(report: ProblemReport, pipeline = ""): Banner {
+export function bannerOf(
+  report: ProblemReport,
+  pipeline = "",
+  serviceOf: (pipeline: string, stage: string) => string = () => "",
+): Banner {
   const rowsOf = (
     all: readonly ListedProblem[],
     leftOut = 0,
@@ -19,7 +23,12 @@ export function bannerOf(report: ProblemReport, pipeline = ""): Banner {
       !pipeline || !pipelineId || pipelineId === pipeline
     );
     return {
-      rows: found.slice(0, rowsMax).map(rowOf),
+      rows: found.slice(0, rowsMax).map((each) =>
+        rowOf(
+          each,
+          each.endedAt ? "" : serviceOf(each.pipelineId, each.stageId),
+        )
+      ),
       total: found.length + leftOut,
     };
   };
@@ -40,13 +49,14 @@ export function worstOf(
     : "critical";
 }
 
-function rowOf(problem: ListedProblem): ProblemRow {
+function rowOf(problem: ListedProblem, service: string): ProblemRow {
   const { kind, text, detail, advice, places } = problemWithRelated(problem);
   return {
     kind,
     severity: worstOf([problem])!,
     pipeline: problem.pipelineId,
     stage: problem.stageId,
+    service,
     text,
     detail,
     advice,

@@ -12,6 +12,7 @@ import { failed } from "../../core/net/access/shown_answers.ts";
 import {
   filtersOf,
   onRouters,
+  placeOf,
   routerFailure,
   type Selection,
   selectLetters,
@@ -39,11 +40,19 @@ export async function listLetters(
     closing,
     reach,
   );
+  const count = groups.reduce((sum, { count }) => sum + count, 0);
+  const isSearch = query.sought !== "" || query.text("reason") !== "";
+  let searched = isSearch ? 0 : count;
   const before = query.text("before");
   // The page asks for one dead letter to show it whole.
   const bytesMax = query.text("id") === "" ? shownBytesMax : Infinity;
   const found: Letter[] = [];
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
+    if (isSearch) {
+      const context = { signal, reach };
+      const all = await processes.letterCounts(id, placeOf(query), context);
+      searched += all.count;
+    }
     const newest = ids.get(id)!.filter((each) => !before || each < before)
       .slice(-lettersPerPage - 1);
     for await (const letter of lettersAt(processes, id, newest, signal)) {
@@ -52,11 +61,12 @@ export async function listLetters(
   });
   found.sort((a, b) => a.id < b.id ? 1 : -1);
   return {
-    groups: { rows: groups.slice(0, rowsMax), total: groups.length },
-    count: groups.reduce((sum, { count }) => sum + count, 0),
+    groups: query.pageOf(groups),
+    count,
+    searched,
     letters: found.slice(0, lettersPerPage),
     hasMore: found.length > lettersPerPage,
-    warnings: [...warnings, ...failures],
+    warnings: [...new Set([...warnings, ...failures])],
   };
 }
 
@@ -70,12 +80,16 @@ export async function discardLetters(
   const { ids, warnings } = await ofPipeline(processes, query, closing, reach);
   const buffers: KeepingBuffer[] = [];
   let discarded = 0;
+  let inUse = 0;
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
     for (const filter of filtersOf(ids.get(id))) {
       if (signal.aborted) return;
       const result = await processes.discard(id, filter);
       discarded += Number(result.discarded);
       buffers.push(...result.buffers);
+      if (Number(result.discarded) === filter.deadLetterIds.length) continue;
+      const left = await processes.letterCounts(id, filter, { signal });
+      inUse += left.inUse;
     }
   });
   const unknown = failures.map((text) =>
@@ -83,7 +97,9 @@ export async function discardLetters(
   );
   return {
     discarded,
-    warnings: [...warnings, ...unknown, ...bufferNotes(buffers)],
+    inUse,
+    warnings: [...warnings, ...unknown],
+    notes: bufferNotes(buffers),
   };
 }
 

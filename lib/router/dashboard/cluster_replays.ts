@@ -1,7 +1,13 @@
-/** Starts a replay for the page, and lists the replays of all routers. */
+/** Starts and cancels a replay for the page, and lists the replays of all routers. */
 import type { ReplayJob } from "../../../proto/messages/dead_letters.ts";
-import { asConveyorError, ConveyorError } from "../../base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  quote,
+} from "../../base/errors.ts";
 import type { LogFields } from "../../base/log.ts";
+import { requiredString } from "../../base/options.ts";
 import { inTime } from "../../base/pause.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Reach } from "../../core/net/access/reach.ts";
@@ -60,6 +66,26 @@ export async function listReplays(
   return { replays: replays.sort((a, b) => b.startMs - a.startMs), warnings };
 }
 
+/** Lets the replay that the query names start no further dead letters. */
+export async function cancelReplay(
+  processes: Processes,
+  query: Query,
+  by: CallContext,
+): Promise<object> {
+  const replayId = requiredString("replay", query.text("replay"));
+  const filter = { ...filterOf([]), pipelineId: query.text("pipeline") };
+  let isFound = false;
+  const ask = async (nodeId: number): Promise<void> => {
+    const job = await processes.cancelReplay(nodeId, { replayId, filter }, by);
+    if (job) isFound = true;
+  };
+  const [failure] = await onRouters(processes.routerIds, by.signal, ask);
+  if (isFound) return {};
+  throw failure === undefined
+    ? new ConveyorError(Code.NotFound, `There is no replay ${quote(replayId)}`)
+    : new ConveyorError(Code.Unavailable, failure);
+}
+
 /** The page has no flags, so it gets only the harm. */
 function asQuestion(cause: unknown): unknown {
   const { code, details } = asConveyorError(cause);
@@ -79,6 +105,7 @@ function viewOf(job: ReplayJob, reach: Reach | undefined): ReplayView {
     failed: Number(job.failed),
     inUse: Number(job.inUse),
     open: Number(job.open),
+    isStopped: job.stopReason !== "",
     reasons: reasons.map((reason) => shownSentence(reason, reach)),
   };
 }

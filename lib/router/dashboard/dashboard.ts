@@ -10,7 +10,7 @@ import type { CallContext } from "../../core/net/rpc/handler.ts";
 import { audit } from "../handlers/audit.ts";
 import { sentenceFor } from "../../core/net/access/shown_sentences.ts";
 import { discardLetters, letterLines, listLetters } from "./cluster_letters.ts";
-import { listReplays, replayLetters } from "./cluster_replays.ts";
+import { cancelReplay, listReplays, replayLetters } from "./cluster_replays.ts";
 import { ProblemLists } from "./latest_problems.ts";
 import { selectLetters } from "./letter_selection.ts";
 import { surveyMs } from "./limits.ts";
@@ -22,6 +22,11 @@ import { type OwnRouter, Processes, type ProcessesParts } from "./processes.ts";
 import { Query } from "./query.ts";
 import { type LimitGuard, requestLimit } from "./request_limit.ts";
 import {
+  requireFileReader,
+  requireOperator,
+  requireViewer,
+} from "./required_rights.ts";
+import {
   json,
   loginPage,
   respond,
@@ -31,6 +36,7 @@ import {
 import { isRoute, type Route } from "./route_names.ts";
 import { stageFailures } from "./stage_failures.ts";
 import { Survey } from "./survey.ts";
+import { switchGroup, switchPipelines } from "./switches.ts";
 import type { Session, StageFailures, Switched } from "./types.ts";
 import { frameOf } from "./views.ts";
 
@@ -209,6 +215,12 @@ export class Dashboard {
         );
       case "GET /api/errors":
         return json(await this.#failures(call));
+      case "GET /api/readers": {
+        const { reach } = this.#operator(call);
+        const action = query.text("action") === "resume" ? "resume" : "pause";
+        const asked = { pipeline: query.text("pipeline"), action } as const;
+        return json(switchGroup(this.#state, this.#own.admin, asked, reach));
+      }
       case "POST /api/pause":
       case "POST /api/resume":
         return json(await this.#switch(call));
@@ -223,6 +235,7 @@ export class Dashboard {
       case "GET /api/download":
       case "GET /api/replays":
       case "POST /api/replay":
+      case "POST /api/cancel":
       case "POST /api/discard":
         return await this.#letters(call);
     }
@@ -254,13 +267,16 @@ export class Dashboard {
   }
 
   async #switch(call: Call): Promise<Switched> {
-    const by = this.#operator(call), { admin } = this.#own;
-    const pipelineId = call.query.text("pipeline");
-    const { error, warnings = [] } = call.route === "POST /api/resume"
-      ? await admin.enablePipeline({ pipelineId }, by)
-      : await admin.disablePipeline({ pipelineId, drain: false }, by);
+    const by = this.#operator(call);
+    const asked = {
+      pipeline: call.query.text("pipeline"),
+      action: call.route === "POST /api/resume" ? "resume" : "pause",
+      readers: call.query.integer("readers"),
+    } as const;
+    const { admin } = this.#own;
+    const switched = await switchPipelines(this.#state, admin, asked, by);
     await this.#streams.update();
-    return { warnings: error ? [error] : warnings };
+    return switched;
   }
 
   #setAside(call: Call): Promise<object> {
@@ -280,6 +296,8 @@ export class Dashboard {
         return json(await listReplays(processes, query, by));
       case "POST /api/replay":
         return json(await replayLetters(processes, query, by, { search }));
+      case "POST /api/cancel":
+        return json(await cancelReplay(processes, query, by));
       case "POST /api/discard": {
         const tally = await discardLetters(processes, query, signal, reach);
         const { discarded } = tally;
@@ -322,42 +340,4 @@ function auditedSearch(search: string): string {
   const parameters = new URLSearchParams(search);
   if (parameters.has("find")) parameters.set("find", "hidden");
   return `?${parameters}`;
-}
-
-function ownersLogin({ loginCommand }: Session): string {
-  return `Log in with "${loginCommand}"`;
-}
-
-function requireViewer(session: Session): void {
-  if (session.mayRead) return;
-  throw new ConveyorError(
-    Code.Unauthenticated,
-    session.hasTokens
-      ? "Log in with a token of the role viewer or operator"
-      : ownersLogin(session),
-  );
-}
-
-function requireFileReader(session: Session): void {
-  requireViewer(session);
-  if (session.mayReadFiles) return;
-  throw new ConveyorError(
-    Code.PermissionDenied,
-    session.hasTokens
-      ? "Reading the file of a pipeline needs a login with the role viewer or operator"
-      : `${ownersLogin(session)} to read the file of a pipeline`,
-  );
-}
-
-function requireOperator(session: Session): void {
-  requireViewer(session);
-  if (session.mayOperate) return;
-  throw new ConveyorError(
-    Code.PermissionDenied,
-    session.hasTokens
-      ? "Reading records, pausing pipelines and changing dead letters needs the role operator"
-      : `${
-        ownersLogin(session)
-      } to read records, pause pipelines and change dead letters`,
-  );
 }

@@ -41,12 +41,7 @@ export async function selectLetters(
   const id = query.text("id"), upTo = query.text("upTo");
   const request = {
     ...plainSearch,
-    filter: {
-      ...filterOf(id === "" ? [] : [id]),
-      pipelineId: query.text("pipeline"),
-      stageId: query.text("stage"),
-      errorCode: query.text("code"),
-    },
+    filter: { ...placeOf(query), deadLetterIds: id === "" ? [] : [id] },
     reason: isHidden ? "" : asked,
     text: query.sought,
   };
@@ -87,6 +82,16 @@ export async function selectLetters(
   for (const own of ids.values()) own.sort();
   const sorted = [...groups.values()].sort((a, b) => a.upTo < b.upTo ? 1 : -1);
   return { ids, groups: sorted, warnings };
+}
+
+/** Selects the pipeline, the stage and the kind of failure that the query names. */
+export function placeOf(query: Query): DeadLetterFilter {
+  return {
+    ...filterOf([]),
+    pipelineId: query.text("pipeline"),
+    stageId: query.text("stage"),
+    errorCode: query.text("code"),
+  };
 }
 
 /** Filters that together select exactly these ids. */

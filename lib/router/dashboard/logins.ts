@@ -33,8 +33,8 @@ export interface LoginsParts {
   readonly httpAddr: string;
   /** The options of the gRPC port. */
   readonly grpc: { readonly tls?: { readonly clientCa?: string } | undefined };
-  /** The URL of the gRPC port, for a command on the router's machine. */
-  readonly grpcUrl: () => string;
+  /** The URL of the gRPC port, for a machine that reaches the router at `origin`. Empty: for the router's own. */
+  readonly grpcUrl: (origin: string) => string;
   readonly clock: Clock;
 }
 
@@ -95,7 +95,7 @@ export class Logins {
     const { hasTokens, isRequired } = access;
     const token = idsIn(headers).map((id) => this.#logins.tokenOf(id))
       .find((each) => each !== undefined);
-    const loginCommand = this.#command();
+    const loginCommand = this.#command(headers);
     const caller = token !== undefined &&
       (hasTokens ? access.callerOfToken(token) : owner);
     if (caller) {
@@ -139,7 +139,14 @@ export class Logins {
 
   /** The code of a link, for a caller of the gRPC port. Without tokens, that port has checked the caller. */
   newCode(token: string): string {
-    if (this.#parts.access.hasTokens) this.#requireReader(token);
+    const { hasTokens } = this.#parts.access;
+    if (hasTokens && token === "") {
+      throw new ConveyorError(
+        Code.Unauthenticated,
+        "Cannot log in: the command has no token. Give that of a viewer or an operator with --bearer-token",
+      );
+    }
+    if (hasTokens) this.#requireReader(token);
     return this.#codes.add(token);
   }
 
@@ -154,7 +161,9 @@ export class Logins {
     if (token === undefined) {
       throw new ConveyorError(
         Code.Unauthenticated,
-        `Cannot log in: this link was used, or is too old. Run "${this.#command()}" again`,
+        `Cannot log in: this link was used, or is too old. Run "${
+          this.#command(headers)
+        }" again`,
       );
     }
     this.#end(headers);
@@ -193,12 +202,12 @@ export class Logins {
     );
   }
 
-  /** With tokens, the command runs on any machine, and the router does not know the address for that one. */
-  #command(): string {
+  /** With tokens, the command can run on the browser's machine. Without them, it must run on the router's. */
+  #command(headers: Headers): string {
     const { access, grpcUrl } = this.#parts;
-    return access.hasTokens
-      ? "conveyor dashboard"
-      : `conveyor dashboard --router ${shellWord(grpcUrl())}`;
+    const page = URL.parse(`http://${headers.get("host") ?? ""}`);
+    const origin = access.hasTokens && page ? page.origin : "";
+    return `conveyor dashboard --router ${shellWord(grpcUrl(origin))}`;
   }
 
   #end(headers: Headers): void {
@@ -214,7 +223,8 @@ export class Logins {
     const { httpAddr, grpc } = this.#parts;
     const hasTls = grpc.tls !== undefined && !isLoopbackAddress(httpAddr);
     // A proxy can add TLS to a plain port.
-    const isSecure = hasTls || headers.get("origin")?.startsWith("https:");
+    const isSecure = hasTls || headers.get("origin")?.startsWith("https:") ||
+      headers.get("x-forwarded-proto") === "https";
     return [
       `${cookieNameOf(headers)}=${id}`,
       `Max-Age=${lastsMs / 1_000}`,
@@ -234,7 +244,7 @@ export function requireOwnOrigin(headers: Headers): void {
     Code.PermissionDenied,
     `The Origin header must match the Host ${quote(host)}, found ${
       quote(origin)
-    }`,
+    }. A proxy must pass on the Host header, with its port`,
   );
 }
 

@@ -49,7 +49,14 @@ const overviewGraphsMax = 4;
 const idlePipeline = new PipelineTraffic(false);
 const idleStage = new StageTraffic(false);
 /** The order of the overview. */
-const ranks = ["critical", "warning", "used", "idle", "disabled"] as const;
+const ranks = [
+  "sought",
+  "critical",
+  "warning",
+  "used",
+  "idle",
+  "disabled",
+] as const;
 
 /** What is known about the pipelines, besides their files. */
 interface Facts {
@@ -81,9 +88,9 @@ export async function overview(
   const problems = Map.groupBy(open, ({ pipelineId }) => pipelineId);
   const facts = { survey, reach, gaps: openGaps(state), problems };
   const rankOf = ({ pipelineId, enabled }: Readonly<Pipeline>) => {
-    const severity = worstOf(
-      problems.get(shownIds(state.pipelines, pipelineId).pipelineId),
-    );
+    const id = shownIds(state.pipelines, pipelineId).pipelineId;
+    if (id === query.sought) return "sought";
+    const severity = worstOf(problems.get(id));
     if (severity) return severity;
     const known = traffic.pipelines.get(pipelineId);
     if (!enabled && !known?.figures.waiting) return "disabled";
@@ -96,7 +103,9 @@ export async function overview(
   };
   const found = query.sought === "" ? listed : listed.filter(isFound);
   const byRank = Object.groupBy(found, rankOf);
-  const shown = ranks.flatMap((rank) => byRank[rank] ?? []).slice(0, rowsMax);
+  const { rows: shown, total, page } = query.pageOf(
+    ranks.flatMap((rank) => byRank[rank] ?? []),
+  );
   const graphs = [];
   for (const pipeline of shown.slice(0, overviewGraphsMax)) {
     graphs.push(await graphOf(state, pipeline, facts, query));
@@ -106,7 +115,8 @@ export async function overview(
     trend: survey.trend,
     pipelines: {
       rows: shown.map((pipeline) => rowOf(state, pipeline, facts)),
-      total: found.length,
+      total,
+      page,
     },
     graphs,
   };

@@ -1,6 +1,7 @@
 /** Reaches the routers and sidecars of the cluster. This router is called directly, and the others by gRPC. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
+  CancelReplayRequest,
   DeadLetter,
   DeadLetterFilter,
   DiscardResult,
@@ -57,7 +58,10 @@ export type Heartbeats = (serviceId: string) => number | undefined;
 /** The parts of this router that the dashboard calls. */
 export interface OwnRouter {
   readonly activity: Process["activity"];
-  readonly admin: Pick<AdminHandler, "enablePipeline" | "disablePipeline">;
+  readonly admin: Pick<
+    AdminHandler,
+    "enablePipeline" | "disablePipeline" | "edits" | "joint"
+  >;
   readonly tails: Pick<TailHandler, "tail">;
   readonly stageErrors: (
     request: StageErrorsRequest,
@@ -66,7 +70,14 @@ export interface OwnRouter {
   readonly problems: ClusterProblems["report"];
   readonly letters: Pick<
     ClusterLetterHandler,
-    "discard" | "jobs" | "letters" | "listReplays" | "search" | "setAside"
+    | "cancelReplay"
+    | "discard"
+    | "jobs"
+    | "letters"
+    | "listReplays"
+    | "search"
+    | "setAside"
+    | "stats"
   >;
 }
 
@@ -229,6 +240,27 @@ export class Processes {
   ): Promise<readonly ReplayJob[]> {
     const { letters } = this.#parts.own;
     return (await letters.listReplays(at(nodeId, { filter }), context)).jobs;
+  }
+
+  /** Undefined if the router has no such replay. */
+  async cancelReplay(
+    nodeId: number,
+    request: CancelReplayRequest,
+    by: CallContext,
+  ): Promise<ReplayJob | undefined> {
+    const { letters } = this.#parts.own;
+    return (await letters.cancelReplay(at(nodeId, request), by)).job;
+  }
+
+  /** The number of dead letters that the filter selects, and of those that a replay has. */
+  async letterCounts(
+    nodeId: number,
+    filter: DeadLetterFilter,
+    context: Pick<CallContext, "signal" | "reach">,
+  ): Promise<{ readonly count: number; readonly inUse: number }> {
+    const { count = 0, inUse = 0 } = await this.#parts.own.letters
+      .stats(at(nodeId, { filter }), context);
+    return { count: Number(count), inUse: Number(inUse) };
   }
 
   search(

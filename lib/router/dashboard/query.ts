@@ -1,5 +1,7 @@
 /** The parameters of a request from the page. */
 import { invalidArgument } from "../../base/errors.ts";
+import { rowsMax } from "./limits.ts";
+import type { Paged } from "./types.ts";
 
 export class Query {
   readonly #parameters: URLSearchParams;
@@ -24,9 +26,22 @@ export class Query {
     throw invalidArgument(name, "must be a whole number from 0", text);
   }
 
-  /** True if one of `texts` contains the text of the search field. */
+  /** True if one of `texts` contains the text of the search field, in any case and with any accents. */
   finds(...texts: readonly string[]): boolean {
-    const sought = this.sought.toLowerCase();
-    return texts.some((text) => text.toLowerCase().includes(sought));
+    if (this.sought === "") return true;
+    const sought = folded(this.sought);
+    return texts.some((text) => folded(text).includes(sought));
   }
+
+  /** The page that the parameter `page` selects, or the last one if the list is shorter. */
+  pageOf<T>(all: readonly T[]): Paged<T> {
+    const last = Math.max(0, Math.ceil(all.length / rowsMax) - 1);
+    const page = Math.min(this.integer("page"), last);
+    const rows = all.slice(page * rowsMax, (page + 1) * rowsMax);
+    return { rows, total: all.length, page };
+  }
+}
+
+function folded(text: string): string {
+  return text.normalize("NFKD").toLowerCase().replace(/[\u0300-\u036f]/g, "");
 }

@@ -23,6 +23,7 @@ export const routeNames = {
   "GET /api/live": "by view",
   "GET /api/records": byPipeline,
   "GET /api/errors": byPipeline,
+  "GET /api/readers": byPipeline,
   "POST /api/pause": byPipeline,
   "POST /api/resume": byPipeline,
   "GET /api/file": byPipeline,
@@ -30,6 +31,7 @@ export const routeNames = {
   "GET /api/download": byFilter,
   "GET /api/replays": byFilter,
   "POST /api/replay": byPipeline,
+  "POST /api/cancel": byFilter,
   "POST /api/discard": byPipeline,
   "POST /api/aside": byPipeline,
 } satisfies Record<string, Names | "by view">;

@@ -19,11 +19,14 @@ export interface ServiceUse {
   readonly type: string;
   /** The URL as the file has it. Empty if the stage selects the service by name. */
   readonly address: string;
+  readonly pipelineId: string;
   readonly stageId: string;
   readonly place: string;
 }
 
 type UsesByKey = ReadonlyMap<string, readonly ServiceUse[]>;
+
+const noUses: readonly ServiceUse[] = [];
 
 /** The state replaces the object of a pipeline at each change. */
 const ofPipeline = new WeakMap<Readonly<Pipeline>, readonly ServiceUse[]>();
@@ -74,14 +77,21 @@ export function serviceTraffic(
 }
 
 function usesOf(pipeline: Readonly<Pipeline>): readonly ServiceUse[] {
-  const known = ofPipeline.get(pipeline);
-  if (known) return known;
-  const uses = pipeline.enabled ? [...usesIn(configOf(pipeline))] : [];
-  ofPipeline.set(pipeline, uses);
-  return uses;
+  return pipeline.enabled ? everyUse(pipeline) : noUses;
 }
 
-function* usesIn(config: PipelineConfig): Iterable<ServiceUse> {
+/** The uses of a pipeline, even if it is paused. */
+export function everyUse(pipeline: Readonly<Pipeline>): readonly ServiceUse[] {
+  return ofPipeline.getOrInsertComputed(pipeline, () => {
+    const { pipelineId } = pipeline;
+    const uses = usesIn(configOf(pipeline));
+    return Array.from(uses, (use) => ({ ...use, pipelineId }));
+  });
+}
+
+function* usesIn(
+  config: PipelineConfig,
+): Iterable<Omit<ServiceUse, "pipelineId">> {
   for (const selected of selectedBy(config)) {
     const { name, stageId, place } = selected;
     const type = serviceTypeText(selected.type);

@@ -21,6 +21,7 @@ export interface Session {
 export interface Frame {
   readonly nowMs: number;
   readonly nodeId: number;
+  readonly hasLeader: boolean;
   readonly deadLetters: number;
   /** False if a router has not answered. Each count of dead letters can then be too low. */
   readonly hasAllLetters: boolean;
@@ -53,6 +54,8 @@ export interface ProblemRow {
   /** Empty for a problem of the cluster. */
   readonly pipeline: string;
   readonly stage: string;
+  /** The name or the URL of the service that the stage calls. Empty for other stages, and after the end. */
+  readonly service: string;
   readonly text: string;
   /** The error of another system, or empty. */
   readonly detail: string;
@@ -75,6 +78,11 @@ export type View =
 export interface Rows<T> {
   readonly rows: readonly T[];
   readonly total: number;
+}
+
+/** One page of a list. The parameter `page` selects it, from 0. */
+export interface Paged<T> extends Rows<T> {
+  readonly page: number;
 }
 
 /** The present state of a stage, a pipeline or the cluster. */
@@ -109,8 +117,8 @@ export interface Trend {
 export interface Overview {
   readonly kind: "overview";
   readonly trend: Trend;
-  /** Pipelines with problems come first. */
-  readonly pipelines: Rows<PipelineRow>;
+  /** The pipeline whose id is the text of the search comes first, and then those with problems. */
+  readonly pipelines: Paged<PipelineRow>;
   /** The graphs of the first pipelines. */
   readonly graphs: readonly PipelineGraph[];
 }
@@ -274,7 +282,9 @@ export interface MirrorRow {
 
 export interface LettersView {
   readonly kind: "letters";
-  readonly groups: Rows<LetterGroup>;
+  readonly groups: Paged<LetterGroup>;
+  /** The number of dead letters in all groups. */
+  readonly count: number;
 }
 
 /** The dead letters with the same pipeline, stage and kind of failure. */
@@ -295,9 +305,11 @@ export interface ReasonGroup extends LetterGroup {
 
 /** Groups and dead letters are listed newest first. */
 export interface LetterPage {
-  readonly groups: Rows<ReasonGroup>;
+  readonly groups: Paged<ReasonGroup>;
   /** The number of dead letters in all groups. */
   readonly count: number;
+  /** The number of dead letters among which a text or a reason was sought. Without these, it is `count`. */
+  readonly searched: number;
   readonly letters: readonly Letter[];
   readonly hasMore: boolean;
   /** Routers that did not answer, with the reason. */
@@ -352,6 +364,14 @@ export interface StuckRow
   readonly recordName: string;
 }
 
+/** The pipelines that pause or resume together, because they share a source. */
+export interface SwitchGroup {
+  /** With the pipeline that was asked about. Empty after a refusal. */
+  readonly readers: readonly string[];
+  /** Why this browser cannot switch the pipeline, else empty. */
+  readonly refusal: string;
+}
+
 /** The answer to a pause or a resume. */
 export interface Switched {
   readonly warnings: readonly string[];
@@ -369,6 +389,8 @@ export interface ReplayView {
   readonly failed: number;
   readonly inUse: number;
   readonly open: number;
+  /** True if it starts no further dead letters, or has ended early. */
+  readonly isStopped: boolean;
   /** What has stopped it, and its first failure. */
   readonly reasons: readonly string[];
 }
@@ -387,13 +409,28 @@ export interface ReplayList {
 
 export interface DiscardTally {
   readonly discarded: number;
+  /** The dead letters that stay, because a replay has them. */
+  readonly inUse: number;
+  /** Routers that did not answer, with the reason. */
   readonly warnings: readonly string[];
+  /** The buffers that can still have the records. */
+  readonly notes: readonly string[];
 }
 
 export interface ServicesView {
   readonly kind: "services";
   /** Services and sidecars, the missing and unhealthy ones first. */
-  readonly services: Rows<ServiceRow>;
+  readonly services: Paged<
+    ServiceRow & { readonly stages: readonly StageLink[] }
+  >;
+}
+
+/** A stage that uses a service. */
+export interface StageLink {
+  readonly pipeline: string;
+  /** Empty if the service gets the dead letters of the pipeline. */
+  readonly stage: string;
+  readonly waits: boolean;
 }
 
 export interface ServiceRow {

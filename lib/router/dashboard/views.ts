@@ -28,6 +28,7 @@ import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Processes, routerName } from "./processes.ts";
 import type { Query } from "./query.ts";
 import type { ViewName } from "./route_names.ts";
+import { serviceOfStage, stageLinker } from "./service_stages.ts";
 import {
   serviceKey,
   serviceTraffic,
@@ -105,11 +106,17 @@ export async function frameOf(
   const frame: Frame = {
     nowMs: systemClock.nowMs(),
     nodeId,
+    hasLeader: metadata.role.lead !== 0,
     deadLetters,
     hasAllLetters: survey.hasAllLetters,
     longWaitMs: longWaitIn(parts.replicated.state, shown, view),
     warnings,
-    problems: bannerOf(report, view.kind === "pipeline" ? view.graph.id : ""),
+    problems: bannerOf(
+      report,
+      view.kind === "pipeline" ? view.graph.id : "",
+      (pipeline, stage) =>
+        serviceOfStage(parts.replicated.state, pipeline, stage, reach),
+    ),
     missing: firstRows(survey.missing),
     intervalMs: Math.max(surveyMs, parts.survey.watchedPauseMs),
     view,
@@ -173,7 +180,8 @@ function lettersView({ letters }: ShownSurvey, query: Query): LettersView {
   const groups = letters.filter((group) =>
     names.every((name) => group[name] === query.text(name))
   );
-  return { kind: "letters", groups: firstRows(groups) };
+  const count = letterCount(groups);
+  return { kind: "letters", groups: query.pageOf(groups), count };
 }
 
 /** Services in these states are listed last. */
@@ -241,7 +249,10 @@ function servicesView(
     .concat(pods, addressed)
     .filter(({ id, name, address }) => query.finds(id, name, address))
     .sort((a, b) => rankOf(a) - rankOf(b));
-  return { kind: "services", services: firstRows(found) };
+  const page = query.pageOf(found);
+  const stagesOf = stageLinker(state, pipelines, survey.traffic);
+  const rows = page.rows.map((row) => ({ ...row, stages: stagesOf(row) }));
+  return { kind: "services", services: { ...page, rows } };
 }
 
 /** A stored "healthy" holds only while the calls pass, and while the cluster would notice a death. */

@@ -67,12 +67,19 @@ const ofRoutes: Record<Exclude<Route, "GET /api/live">, Expected> = {
     own: /"pipelines":\["shop/,
     isNameless: true,
   },
+  "POST /api/cancel": {
+    ...action,
+    own: /no replay "none"/,
+    status: 404,
+    isNameless: true,
+  },
   "POST /api/discard": {
     ...action,
     own: /"discarded":[1-9]/,
     isNameless: true,
   },
   "POST /api/aside": { ...action, own: /no stage holds a record/, status: 404 },
+  "GET /api/readers": { ...action, own: /"readers":\[\].*whose token reaches/ },
   "POST /api/pause": { ...action, own: /would miss the records/, status: 409 },
   "POST /api/resume": { ...action, own: /"warnings"/, isNameless: true },
 };
@@ -102,6 +109,8 @@ function namesOf(team: Team): Parameters {
     source: `${team}-orders`,
     version: "1",
     record: "none",
+    replay: "none",
+    readers: "2",
   };
 }
 
@@ -320,7 +329,8 @@ async function showsMarker(teams: TwoTeams, node: RouterNode) {
   await tail.return(undefined);
   for (const { route, view, isNameless, status: expected = 200 } of requests) {
     // Only a pipeline with a shared source is refused.
-    const shared = route === "POST /api/pause" && { pipeline: "zebra-spy" };
+    const shared = route === "POST /api/pause" &&
+      { pipeline: "zebra-spy", readers: "" };
     const names = { view, ...namesOf(marker), ...shared };
     const { status, text } = await root.ask(route, names);
     assertEquals(status, expected, `${route} ${view}: ${text}`);

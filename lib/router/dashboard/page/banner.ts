@@ -10,7 +10,14 @@ import {
   plural,
   some,
 } from "./format.ts";
-import { badge, leftOut, link, severityTones, type Tone } from "./widgets.ts";
+import {
+  badge,
+  leftOut,
+  link,
+  severityTones,
+  type Tone,
+  withCommands,
+} from "./widgets.ts";
 
 export function banner(frame: Frame): Element {
   const { problems: { open, ended }, nowMs } = frame;
@@ -99,7 +106,19 @@ function problem(row: ProblemRow, nowMs: number): Element {
       " ",
       text,
     ),
-    h("small.dim", {}, facts.join(" · ")),
+    h(
+      "small.dim",
+      {},
+      facts.join(" · "),
+      row.service &&
+        [
+          " · ",
+          link(
+            { view: "services", find: row.service },
+            `service ${row.service}`,
+          ),
+        ],
+    ),
     detail && h("p.detail", {}, causeFirst(detail)),
     isOpen && advice &&
       h("p.dim", {}, h("b", {}, "Next step: "), withCommands(advice)),
@@ -113,10 +132,4 @@ function timeOf({ beganAtMs, endedAtMs }: ProblemRow, nowMs: number): string {
   return endedAtMs === undefined
     ? `for ${lasted}`
     : `${dayAndTime(beganAtMs)}, for ${lasted}`;
-}
-
-/** One click selects a command. */
-function withCommands(advice: string): Child {
-  return advice.split(/"(conveyor [^"]+)"/)
-    .map((part, at) => at % 2 === 1 ? h("code", {}, part) : part);
 }

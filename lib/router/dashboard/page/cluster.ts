@@ -4,16 +4,17 @@ import type {
   ServiceRow,
   ServicesView,
   SourceView,
+  StageLink,
 } from "../types.ts";
 import { type Child, h } from "./dom.ts";
 import { ago, causeFirst, count, duration, rate, size } from "./format.ts";
+import { searchField } from "./search.ts";
 import {
   badge,
   empty,
   heading,
-  leftOut,
   link,
-  searchField,
+  pageLinks,
   table,
   type Tone,
 } from "./widgets.ts";
@@ -56,9 +57,13 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
         ["Errors", ({ calls }) => calls ? count(calls.errors) : "–", "number"],
         ["Heartbeat", (row) => ago(row.heardAtMs, nowMs)],
         ["Lease", (row) => lease(row, nowMs)],
+        [
+          "Stages",
+          ({ stages }) => stages.length > 0 ? stages.map(stageLink) : "–",
+        ],
       ],
     ),
-    leftOut(services),
+    pageLinks(services),
     services.total > 0 &&
     h(
       "p.dim",
@@ -66,6 +71,15 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
       "Rate and errors are those of all instances of a service together.",
     ),
   ];
+}
+
+function stageLink({ pipeline, stage, waits }: StageLink): Element {
+  const to = link(
+    { view: "pipeline", pipeline, stage },
+    pipeline,
+    stage && ` / ${stage}`,
+  );
+  return h("div.use", {}, to, waits && [" ", badge("warn", "waits")]);
 }
 
 function lease({ leaseMs, heardAtMs }: ServiceRow, nowMs: number): Child {

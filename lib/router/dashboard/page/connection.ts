@@ -60,9 +60,12 @@ export async function call<T>(
   );
   if (response.ok) return await response.json().catch(unanswered);
   const { status } = response;
-  const error = new Error(await response.text(), { cause: status });
-  if (status >= firstProxyStatus) unanswered(error);
-  throw error;
+  if (status >= firstProxyStatus) {
+    unanswered(
+      new Error(`The proxy gets no answer from the router (${status})`),
+    );
+  }
+  throw new Error(await response.text(), { cause: status });
 }
 
 /** Finds out what the browser may do, then watches. */
@@ -144,7 +147,8 @@ export function watch(): void {
     else lost();
   };
   stream.onmessage = ({ data }) => {
-    if (route.view !== live.route.view) scrollTo(0, 0);
+    const { view, page } = live.route;
+    if (route.view !== view || route.page !== page) scrollTo(0, 0);
     live.frame = JSON.parse(data);
     delete live.refusal;
     live.route = route;

@@ -39,9 +39,16 @@ export function size(bytes: number): string {
 export function lag(lags: readonly Amount[], format = count): string {
   return new Intl.ListFormat("en").format(
     lags.filter(({ amount }) => amount > 0).map(({ amount, unit }) =>
-      unit === "bytes" ? size(amount) : `${format(amount)} ${unit}`
+      unit === "bytes"
+        ? size(amount)
+        : `${format(amount)} ${amount === 1 ? singular(unit) : unit}`
     ),
   );
+}
+
+/** The singular of a unit of lag: "entries", "batches" or "rows". */
+function singular(unit: string): string {
+  return unit.replace(/ies$/, "y").replace(/(?<=ch)es$|s$/, "");
 }
 
 const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000], [
@@ -51,8 +58,15 @@ const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000], [
 
 export function duration(ms: number | null): string {
   if (ms === null) return "–";
-  const [unit, size] = units.find(([, size]) => ms >= size) ?? ["ms", 1];
-  return `${Number((ms / size).toPrecision(2))} ${unit}`;
+  const rounded = (size: number) => Number((ms / size).toPrecision(2));
+  // 999.6 ms are rounded to a whole second, and so get its unit.
+  const reaches = (size: number, at: number): boolean => {
+    const smaller = units[at + 1]?.[1] ?? 1;
+    return rounded(smaller) * smaller >= size;
+  };
+  const found = units.find(([, size], at) => reaches(size, at));
+  if (found === undefined) return `${rounded(1)} ms`;
+  return `${Math.max(1, rounded(found[1]))} ${found[0]}`;
 }
 
 /** The next bucket of the histograms ends at 300 s, so an estimate above this bound says little. */
@@ -99,8 +113,12 @@ export function dayAndTime(atMs: number): string {
 }
 
 /** "a, b, c and 4 more". */
-export function some(names: readonly string[], total = names.length): string {
-  const first = names.slice(0, 3);
+export function some(
+  names: readonly string[],
+  total = names.length,
+  namesMax = 3,
+): string {
+  const first = names.slice(0, namesMax);
   const more = total - first.length;
   return first.join(", ") + (more > 0 ? ` and ${count(more)} more` : "");
 }

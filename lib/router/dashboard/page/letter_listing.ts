@@ -4,20 +4,16 @@
  */
 import type {
   DiscardTally,
+  Frame,
   Letter,
   LetterPage,
   StartedReplay,
 } from "../types.ts";
-import { call, changed, live, LostAnswer } from "./connection.ts";
-import { plural } from "./format.ts";
+import { call, changed, live } from "./connection.ts";
+import { count, plural } from "./format.ts";
+import { failureOf, LastOutcome, type Outcome } from "./outcomes.ts";
 import { type Route, searchOf } from "./route.ts";
-import { confirms, type Tone } from "./widgets.ts";
-
-interface Outcome {
-  readonly tone: Tone;
-  readonly title: string;
-  readonly warnings: readonly string[];
-}
+import { confirms } from "./widgets.ts";
 
 /** The answer to a replay that may overwrite newer data. */
 const needsConfirmation = 409;
@@ -31,11 +27,15 @@ export interface Listing {
   hasAll?: boolean;
   isStale: boolean;
   page?: LetterPage;
+  /** The frame at which the load has failed. The next frame repeats it. */
+  failedAt?: Frame | undefined;
   /** The uncut dead letters whose details were opened, by their selection. */
   readonly wholes: Map<string, Letter | Error>;
   /** What the last action does or did. */
-  outcome?: Outcome | undefined;
+  readonly outcome: LastOutcome;
   isActing?: boolean;
+  /** The running replays whose notices the user has closed. The next action shows them again. */
+  readonly closedReplays: Set<string>;
 }
 
 export let listing: Listing | undefined;
@@ -51,12 +51,21 @@ export function followLetters(): void {
   }
   const search = searchOf(route), total = frame.deadLetters;
   if (listing?.search !== search) {
-    listing = { search, total, isStale: true, wholes: new Map() };
+    const outcome = new LastOutcome();
+    listing = {
+      search,
+      total,
+      isStale: true,
+      wholes: new Map(),
+      outcome,
+      closedReplays: new Set(),
+    };
   }
   // New dead letters come first. A flood of them would move the rows away under the pointer.
   const follows = !route.find && !route.before && !listing.page?.hasMore;
   listing.isStale ||= total < listing.total || total > listing.total && follows;
   listing.isStale ||= listing.hasAll !== frame.hasAllLetters;
+  listing.isStale ||= (listing.failedAt ?? frame) !== frame;
   listing.hasAll = frame.hasAllLetters;
   if (!listing.isStale || isLoading) return;
   listing.total = total;
@@ -66,13 +75,18 @@ export function followLetters(): void {
 async function load(into: Listing, route: Route): Promise<void> {
   into.isStale = false;
   isLoading = true;
-  into.page = await call<LetterPage>("letters", route).catch(({ message }) => ({
-    groups: { rows: [], total: 0 },
-    count: 0,
-    letters: [],
-    hasMore: false,
-    warnings: [message],
-  }));
+  into.failedAt = undefined;
+  into.page = await call<LetterPage>("letters", route).catch(({ message }) => {
+    into.failedAt = live.frame;
+    return {
+      groups: { rows: [], total: 0, page: 0 },
+      count: 0,
+      searched: 0,
+      letters: [],
+      hasMore: false,
+      warnings: [message],
+    };
+  });
   isLoading = false;
   changed();
 }
@@ -94,34 +108,48 @@ export function refresh(): void {
   changed();
 }
 
+const actions = {
+  replay: { run: replay, title: "Starting the replay…" },
+  discard: { run: discard, title: "Discarding…" },
+  cancel: { run: cancel, title: "Cancelling…" },
+} as const;
+
 export async function act(
-  action: "replay" | "discard",
+  action: keyof typeof actions,
   selection: Route,
 ): Promise<void> {
   const shown = listing;
   if (shown === undefined) return;
-  const title = action === "replay" ? "Starting the replay…" : "Discarding…";
-  shown.outcome = { tone: "calm", title, warnings: [] };
+  const { run, title } = actions[action];
+  shown.outcome.set({ tone: "calm", title });
+  shown.closedReplays.clear();
   shown.isActing = true;
   changed();
-  const acting = action === "replay" ? replay(selection) : discard(selection);
-  shown.outcome = await acting.catch((error): Outcome =>
-    error instanceof LostAnswer
-      ? { tone: "warn", title: error.message, warnings: [] }
-      : { tone: "bad", title: `Cannot ${action}.`, warnings: [error.message] }
-  );
+  const outcome = await run(selection)
+    .catch((error) => failureOf(error, `Cannot ${action}.`));
+  shown.outcome.set(outcome);
   shown.isActing = false;
   refresh();
 }
 
 async function discard(selection: Route): Promise<Outcome> {
-  const { discarded, warnings } = await call<DiscardTally>(
+  const { discarded, inUse, warnings, notes } = await call<DiscardTally>(
     "discard",
     selection,
     { method: "POST" },
   );
-  const title = `${plural(discarded, "dead letter")} discarded.`;
-  return { tone: warnings.length > 0 ? "bad" : "good", title, warnings };
+  const done = `${plural(discarded, "dead letter")} discarded.`;
+  const title = inUse > 0
+    ? `${done} Not discarded, because a replay has them: ${count(inUse)}.`
+    : done;
+  const tone = warnings.length > 0 ? "bad" : inUse > 0 ? "warn" : "good";
+  const cause = tone === "warn" ? "replay" : undefined;
+  return { tone, title, details: [...warnings, ...notes], cause };
+}
+
+/** The list of replays shows the result. */
+async function cancel(replay: Route): Promise<undefined> {
+  await call("cancel", replay, { method: "POST" });
 }
 
 /** The list of replays shows the progress, so the outcome says only what this one has left out. */
@@ -137,11 +165,15 @@ async function replay(selection: Route): Promise<Outcome | undefined> {
   }
   const { settled, failed, inUse, open, warnings } = started;
   if (warnings.length > 0) {
-    return { tone: "bad", title: "The replay lacks some routers.", warnings };
+    return {
+      tone: "bad",
+      title: "The replay lacks some routers.",
+      details: warnings,
+    };
   }
   if (inUse === 0 && settled + failed + open > 0) return undefined;
   const title = inUse > 0
     ? `Left to an earlier replay: ${plural(inUse, "dead letter")}.`
     : "These dead letters are gone.";
-  return { tone: "calm", title, warnings };
+  return { tone: "calm", title, cause: inUse > 0 ? "replay" : undefined };
 }

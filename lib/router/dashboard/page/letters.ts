@@ -13,16 +13,16 @@ import { ago, causeFirst, count, plural } from "./format.ts";
 import { act, listing, loadWhole, refresh } from "./letter_listing.ts";
 import { replayNotices } from "./replays.ts";
 import { type Route, searchOf } from "./route.ts";
+import { searchField } from "./search.ts";
 import {
   badge,
   type Column,
   confirms,
   empty,
   heading,
-  leftOut,
   link,
   notice,
-  searchField,
+  pageLinks,
   table,
 } from "./widgets.ts";
 
@@ -54,29 +54,30 @@ export function lettersView(view: LettersView, nowMs: number): Child {
       (filter || before) && link({ view: "letters" }, "Show all"),
       listing && searchField("find", "Find a text"),
     ),
-    h(
-      "div.toast",
-      { role: "status" },
-      listing && replayNotices(nowMs),
-      outcome &&
-        notice(
-          outcome.tone,
-          h("b", {}, `${outcome.title} `),
-          outcome.warnings.join(". "),
-        ),
-    ),
     listing === undefined
       ? counts(view)
       : page
-      ? records(page, nowMs)
+      ? records(page, view, nowMs)
       : empty("Looking for dead letters…"),
+    h(
+      "div.toast",
+      { role: "status", key: "toast" },
+      outcome?.notice(),
+      listing && replayNotices(nowMs),
+    ),
   ];
 }
 
 /** An empty list proves nothing if a router has not answered. */
 function none(isKnown: boolean, find = ""): Element {
   if (!isKnown) return empty("The number of dead letters is unknown.");
-  return empty(find ? "No dead letter has this text." : "No dead letters.");
+  if (find) return empty("No dead letter has this text.");
+  const { pipeline = "", stage, code, reason } = live.route;
+  if (!stage && !code && !reason) return empty("No dead letters.");
+  return empty(
+    "No dead letters in this group. A record that fails with another error moves to another group. ",
+    link({ view: "letters", pipeline }, "Show the other groups"),
+  );
 }
 
 function counts({ groups }: LettersView): Child {
@@ -88,7 +89,7 @@ function counts({ groups }: LettersView): Child {
         ["Failure", (row) => row.code],
         countColumn,
       ]),
-    leftOut(groups),
+    pageLinks(groups),
     notice(
       "calm",
       "To read, replay and discard the records, ",
@@ -97,10 +98,16 @@ function counts({ groups }: LettersView): Child {
   ];
 }
 
-function records(page: LetterPage, nowMs: number): Child {
+/** A frame and a list are from different moments. So the number must have risen, and the list must lack the rise. */
+function addedSince(page: LetterPage, view: LettersView): number {
+  const risen = live.frame!.deadLetters - listing!.total;
+  return Math.min(risen, view.count - page.searched);
+}
+
+function records(page: LetterPage, view: LettersView, nowMs: number): Child {
   const { groups, letters, warnings, hasMore } = page;
   const { find = "" } = live.route;
-  const added = live.frame!.deadLetters - listing!.total;
+  const added = addedSince(page, view);
   return [
     h("div.stack", {}, warnings.map((text) => notice("bad", text))),
     groups.total === 0 ? none(warnings.length === 0, find) : table<ReasonGroup>(
@@ -126,7 +133,7 @@ function records(page: LetterPage, nowMs: number): Child {
         ["Actions", groupActions, "number"],
       ],
     ),
-    leftOut(groups),
+    pageLinks(groups),
     h(
       "div.bar",
       {},

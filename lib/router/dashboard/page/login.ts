@@ -2,25 +2,33 @@
 import type { Session } from "../types.ts";
 import { call, changed, connect, live, logOut } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { empty, notice } from "./widgets.ts";
+import { command, empty, notice } from "./widgets.ts";
 
 /** True if a user who may read already has asked for the form. */
 let isOpen = false;
 let refusal = "";
 
 /** The end of a sentence that begins with what the user wants to do. */
-export function loginStep(session: Session | undefined): Child {
+export function loginStep(
+  session: Session | undefined,
+  role: "an operator" | "a viewer" = "an operator",
+): Child {
   if (session === undefined) return false;
-  return session.hasTokens
-    ? "log in as an operator."
-    : ["log in: ", commandStep(session)];
+  const login = session.hasTokens ? `log in as ${role}: ` : "log in: ";
+  return [login, commandStep(session)];
+}
+
+export function otherTokenStep(session: Session): Child {
+  return ["To log in with another token, ", commandStep(session)];
 }
 
 function commandStep({ hasTokens, loginCommand }: Session): Child {
   return [
     "run ",
-    h("code", {}, loginCommand),
-    !hasTokens && " on the router's machine",
+    command(loginCommand),
+    hasTokens
+      ? [" with the token in ", command("--bearer-token")]
+      : " on the router's machine",
     ", and open its link.",
   ];
 }

@@ -7,12 +7,20 @@ import { type Child, h, render } from "./dom.ts";
 import { rough, some, timeOfDay, visible } from "./format.ts";
 import { followLetters } from "./letter_listing.ts";
 import { lettersView } from "./letters.ts";
-import { loginButton, loginForm, loginNotices, noteUsedLink } from "./login.ts";
+import {
+  loginButton,
+  loginForm,
+  loginNotices,
+  noteUsedLink,
+  otherTokenStep,
+} from "./login.ts";
 import { followRecords } from "./passing_records.ts";
+import { followPause } from "./pause.ts";
 import { followReplays } from "./replays.ts";
 import { followFile } from "./pipeline_file.ts";
 import { overview, pipelineView } from "./pipelines.ts";
 import { hrefOf } from "./route.ts";
+import { followSearch, takeSearchKey } from "./search.ts";
 import { followFailures } from "./stage_failures.ts";
 import { badge, empty, notice } from "./widgets.ts";
 
@@ -33,7 +41,8 @@ function draw(): void {
       h(
         "div.stack",
         { role: "alert" },
-        refusal && notice("bad", refusal),
+        refusal && session &&
+          notice("bad", `${refusal.trim()}. `, otherTokenStep(session)),
         session && loginNotices(session),
         isLost &&
           notice(
@@ -147,6 +156,7 @@ function switchTheme(): void {
 function onKey(event: KeyboardEvent): void {
   const { key, target, ctrlKey, metaKey, altKey } = event;
   if (ctrlKey || metaKey || altKey) return;
+  if (takeSearchKey(event)) return event.preventDefault();
   if (target instanceof HTMLInputElement) {
     if (key === "Escape") target.blur();
     return;
@@ -154,7 +164,6 @@ function onKey(event: KeyboardEvent): void {
   const tab = tabs.find((each) => each.key === key);
   if (tab) location.hash = hrefOf({ view: tab.view });
   else if (key === "t") switchTheme();
-  else if (key === "/") document.querySelector("input")?.focus();
   else return;
   event.preventDefault();
 }
@@ -173,7 +182,9 @@ addEventListener("changed", followReplays);
 addEventListener("changed", followFile);
 addEventListener("changed", followRecords);
 addEventListener("changed", followFailures);
+addEventListener("changed", followPause);
 addEventListener("changed", draw);
+addEventListener("changed", followSearch);
 addEventListener("keydown", onKey);
 addEventListener("hashchange", watch);
 document.addEventListener("visibilitychange", watch);

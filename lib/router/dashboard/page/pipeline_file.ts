@@ -1,12 +1,19 @@
 /** The history of a pipeline, and the file of one version. A file can be large, so it is loaded only once. */
-import type { PipelineText, PipelineView } from "../types.ts";
+import type { Frame, PipelineText, PipelineView } from "../types.ts";
 import { call, changed, live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { ago } from "./format.ts";
+import { loginStep } from "./login.ts";
 import { searchOf } from "./route.ts";
 import { link, notice, table } from "./widgets.ts";
 
-let file: { readonly key: string; text?: string; error?: string } | undefined;
+let file: {
+  readonly key: string;
+  text?: string;
+  error?: string | undefined;
+  /** The frame at which the load has failed. The next frame repeats it. */
+  failedAt?: Frame | undefined;
+} | undefined;
 
 /** The version in the URL, or else the present one. */
 function shownVersion({ graph }: PipelineView): string {
@@ -25,11 +32,15 @@ export function followFile(): void {
   const key = `${searchOf(route)} ${view.graph.enabled} ${
     view.history[0]?.atMs
   }`;
-  if (file?.key === key) return;
-  const into: typeof file = file = { key };
-  void call<PipelineText>("file", { ...route, form: "short" })
-    .then(({ text }) => into.text = text, ({ message }) => into.error = message)
-    .then(changed);
+  if (file?.key !== key) file = { key };
+  else if ((file.failedAt ?? live.frame) === live.frame) return;
+  const into = file;
+  into.failedAt = undefined;
+  void call<PipelineText>("file", { ...route, form: "short" }).then(
+    ({ text }) => Object.assign(into, { text, error: undefined }),
+    ({ message }) =>
+      Object.assign(into, { error: message, failedAt: live.frame }),
+  ).then(changed);
 }
 
 export function fileAndHistory(view: PipelineView, nowMs: number): Child {
@@ -73,6 +84,10 @@ export function fileAndHistory(view: PipelineView, nowMs: number): Child {
     file?.error && notice("bad", file.error),
     live.session?.mayReadFiles
       ? h("div.card", {}, h("pre.file", {}, file?.text ?? "…"))
-      : notice("calm", "A file can hold secrets, so it needs a login."),
+      : notice(
+        "calm",
+        "A file can hold secrets. To read it, ",
+        loginStep(live.session, "a viewer"),
+      ),
   ];
 }

@@ -22,10 +22,11 @@ import {
 } from "./format.ts";
 import { graph, isCause } from "./graph.ts";
 import { passingRecords } from "./passing_records.ts";
-import { pauseButton, pauseWarnings } from "./pause.ts";
+import { pauseButton, pauseOutcome } from "./pause.ts";
 import { fileAndHistory } from "./pipeline_file.ts";
 import { plots } from "./plots.ts";
 import { stageFailures } from "./stage_failures.ts";
+import { searchField } from "./search.ts";
 import {
   badge,
   type Column,
@@ -34,7 +35,7 @@ import {
   leftOut,
   link,
   notice,
-  searchField,
+  pageLinks,
   severityTones,
   table,
 } from "./widgets.ts";
@@ -88,7 +89,7 @@ export function overview(
       ...figureColumns,
       ["Dead letters", (row) => lettersLink(row.deadLetters, row.id), "number"],
     ]),
-    leftOut(pipelines),
+    pageLinks(pipelines),
   ];
 }
 
@@ -100,7 +101,7 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
   const isPartial = shown.tablesLeftOut > 0;
   return [
     heading(pipeline, summary(shown), pauseButton(shown)),
-    pauseWarnings(shown),
+    pauseOutcome(),
     // The lag of a disabled pipeline is not measured.
     shown.enabled && backlog(shown.lags, shown),
     isPartial && tables,

@@ -3,6 +3,7 @@ import type { ErrorRow, Frame, StageFailures, StuckRow } from "../types.ts";
 import { call, changed, live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { ago, causeFirst, duration, plural } from "./format.ts";
+import { failureOf, LastOutcome } from "./outcomes.ts";
 import { leftOut, notice } from "./widgets.ts";
 
 let selected: {
@@ -12,8 +13,9 @@ let selected: {
   frame?: Frame | undefined;
   isAsking?: boolean;
   answer?: StageFailures | Error;
-  /** The latest press of "Set aside". It has no outcome until the router has answered. */
-  press?: { readonly record: string; outcome?: true | Error };
+  /** The record of the latest press of "Set aside", unless that has failed. */
+  aside?: string | undefined;
+  readonly outcome: LastOutcome;
 } | undefined;
 
 /** Forgets the records if the user leaves the stage or loses the role. */
@@ -24,7 +26,7 @@ export async function followFailures(): Promise<void> {
     return;
   }
   if (selected?.pipeline !== pipeline || selected.stage !== stage) {
-    selected = { pipeline, stage };
+    selected = { pipeline, stage, outcome: new LastOutcome() };
   }
   const into = selected;
   if (into.isAsking || into.frame === frame) return;
@@ -49,7 +51,7 @@ export function stageFailures(nowMs: number): Child {
   return h(
     "div.stack",
     {},
-    asideOutcome(),
+    selected?.outcome.notice(),
     stuck.rows.map(stuckRecord),
     leftOut(stuck),
     h(
@@ -100,24 +102,25 @@ function stuckRecord(
 }
 
 function asideButton(record: string): Element {
-  const into = selected!, { pipeline, press } = into;
+  const into = selected!;
+  const { pipeline, outcome } = into;
   const onclick = async (): Promise<void> => {
-    const own: typeof press = into.press = { record };
+    into.aside = record;
+    outcome.set(undefined);
     changed();
-    own.outcome = await call("aside", { pipeline, record }, { method: "POST" })
-      .then(() => true as const, (error: Error) => error);
+    try {
+      await call("aside", { pipeline, record }, { method: "POST" });
+      const title = `Record ${record} is now a dead letter.`;
+      outcome.set({ tone: "good", title });
+    } catch (error) {
+      into.aside = undefined;
+      outcome.set(failureOf(error as Error));
+    }
     changed();
   };
-  const disabled = press?.record === record &&
-    !(press.outcome instanceof Error);
+  const disabled = into.aside === record;
   const title = `Makes record ${record} a dead letter`;
   return h("button", { disabled, onclick, title }, "Set aside");
-}
-
-function asideOutcome(): Child {
-  const { record, outcome } = selected?.press ?? {};
-  if (outcome instanceof Error) return notice("bad", outcome.message);
-  return outcome && notice("good", `Record ${record} is now a dead letter.`);
 }
 
 function recentError(

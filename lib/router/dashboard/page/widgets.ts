@@ -1,9 +1,10 @@
 /** Small parts that several views use. */
-import type { Rows, Severity } from "../types.ts";
-import { watch } from "./connection.ts";
+import { rowsMax } from "../limits.ts";
+import type { Paged, Rows, Severity } from "../types.ts";
+import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { count, visible } from "./format.ts";
-import { currentRoute, hrefOf, type Route } from "./route.ts";
+import { hrefOf, type Route } from "./route.ts";
 
 export type Tone = "good" | "warn" | "bad" | "calm";
 
@@ -28,39 +29,24 @@ export function empty(...children: Child[]): Element {
   return h("p.card.empty", {}, children);
 }
 
+/** Each word keeps its place, also beside a name that is written from right to left. */
+export function command(text: string): Element {
+  const words = text.split(/( )/).map((word) => h("bdi", { dir: "ltr" }, word));
+  return h("code", {}, words);
+}
+
+/** Marks the commands in a text of the router. */
+export function withCommands(advice: string): Child {
+  return advice.split(/"(conveyor [^"]+)"/)
+    .map((part, at) => at % 2 === 1 ? command(part) : part);
+}
+
 export function confirms(question: string): boolean {
   return confirm(visible(question));
 }
 
 export function heading(title: Child, ...beside: Child[]): Element {
   return h("div.bar", {}, h("h1", {}, title), beside);
-}
-
-/** A field that sets a parameter of the view while the user types. */
-export function searchField(
-  parameter: string,
-  label: string,
-  pattern?: string,
-): Element {
-  return h("input.end", {
-    type: "search",
-    pattern,
-    placeholder: label,
-    "aria-label": label,
-    "aria-keyshortcuts": "/",
-    value: currentRoute()[parameter] ?? "",
-    oninput: ({ target }) => {
-      const { value, validity } = target as HTMLInputElement;
-      if (!validity.valid) return;
-      history.replaceState(
-        null,
-        "",
-        // A new search begins on its first page.
-        hrefOf({ ...currentRoute(), before: "", [parameter]: value }),
-      );
-      watch();
-    },
-  });
 }
 
 export type Column<T> = readonly [
@@ -103,4 +89,18 @@ export function table<T>(
 export function leftOut({ rows, total }: Rows<unknown>): Child {
   return total > rows.length &&
     h("p.dim", {}, `These are the first ${rows.length} of ${count(total)}.`);
+}
+
+export function pageLinks({ rows, total, page }: Paged<unknown>): Child {
+  const before = page * rowsMax;
+  const last = before + rows.length;
+  const to = (page: number, text: string) =>
+    link({ ...live.route, page: page > 0 ? `${page}` : "" }, text);
+  return total > rows.length && h(
+    "p.bar.dim",
+    {},
+    `${count(before + 1)} to ${count(last)} of ${count(total)}`,
+    page > 0 && to(page - 1, "Previous page"),
+    last < total && to(page + 1, "Next page"),
+  );
 }

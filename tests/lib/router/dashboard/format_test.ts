@@ -5,6 +5,8 @@ import {
 } from "../../../../lib/core/monitoring/histogram.ts";
 import {
   causeFirst,
+  duration,
+  lag,
   latency,
 } from "../../../../lib/router/dashboard/page/format.ts";
 
@@ -28,5 +30,20 @@ Deno.test("causeFirst() begins with the words of the service, and keeps other er
       "INTERNAL: Full",
       "",
     ],
+  );
+});
+
+Deno.test("duration() takes its unit after the rounding", () => {
+  assertEquals(
+    [0, 994, 999.6, 1_500, 59_000, 59_700, 3_590_000, 86_000_000].map(duration),
+    ["0 ms", "990 ms", "1 s", "1.5 s", "59 s", "1 min", "1 h", "1 d"],
+  );
+});
+
+Deno.test("lag() writes the unit of one thing in the singular", () => {
+  const units = ["records", "batches", "entries", "changes", "bytes"];
+  assertEquals(
+    units.map((unit) => lag([{ amount: 1, unit }])),
+    ["1 record", "1 batch", "1 entry", "1 change", "1 byte"],
   );
 });

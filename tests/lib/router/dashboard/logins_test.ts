@@ -102,7 +102,8 @@ Deno.test("Logins gives a link the rights of its token, for a short time", () =>
   const open = (code: string) =>
     logins.logInOnce(new Headers({ host: "localhost:1" }), code);
   assertEquals(rights(open(logins.newCode("viewer"))), "read");
-  assertThrows(() => logins.newCode(""), Error, "does not know");
+  assertThrows(() => logins.newCode("other"), Error, "does not know");
+  assertThrows(() => logins.newCode(""), Error, "--bearer-token");
   const code = logins.newCode("operator");
   assertEquals(rights(`conveyor_1=${code}`), "none");
   time.ms += linkMs;
