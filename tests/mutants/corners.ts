@@ -102,7 +102,7 @@ export const cornerMutants: readonly Mutant[] = [{
   filter: "critical pipelines first",
   edits: [{
     file: "lib/router/dashboard/pipeline_views.ts",
-    from: '"idle", "disabled"]',
+    from: '"idle",\n  "disabled",\n]',
     to: '"disabled", "idle"]',
   }],
 }, {

@@ -72,6 +72,13 @@ export const letterMutants: readonly Mutant[] = [
     "false",
   ),
   mutant(
+    "an exception in a replay leaves the old error",
+    jobs,
+    "lib/core/flow/replay_errors.ts",
+    ' || blamed === "either" ? 1',
+    " ? 1",
+  ),
+  mutant(
     "a dead letter of another replay counts as failed",
     jobs,
     "lib/router/dead_letters/replay_job.ts",
