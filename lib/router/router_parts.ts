@@ -17,6 +17,8 @@ export interface RouterParts {
   readonly dataDir: string;
   /** Resolves when the router is ready, or knows why it is not. */
   readonly settled: () => Promise<void>;
+  /** Undefined if the checks of the start have passed. Otherwise it says later whether they do. */
+  readonly pendingChecks: () => Promise<boolean> | undefined;
 }
 
 /** By their RouterServer. */

@@ -300,6 +300,7 @@ export class RunningRouter {
       grants: options.grants,
       dataDir: options.dataDir,
       settled: () => checks.settled(),
+      pendingChecks: () => checks.pending(),
     };
     // `serve` applies its files first.
     if (!options.files) await checks.settled();

@@ -101,8 +101,12 @@ export const pipelineCommands: readonly Command[] = [
   {
     name: "status",
     words: ["[ID]"],
-    help: "show the stages of one pipeline, or of all, on each router",
+    help: "show the stages of one pipeline, or of all",
     flags: [
+      {
+        name: "by-router",
+        help: "show a row for each router, and not the sums",
+      },
       { name: "rate", help: "measure records/s for one second" },
       { name: "check", help: "fail while a problem is open" },
     ],

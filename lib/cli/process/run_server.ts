@@ -46,6 +46,8 @@ import { passwordHider } from "../arguments/typed_passwords.ts";
 export interface Served {
   /** Resolves when it takes calls, with fields for the log. */
   start(): Promise<LogFields>;
+  /** Undefined if it is ready after its start. Otherwise it says later whether it has become ready. */
+  pendingChecks?(): Promise<boolean> | undefined;
   /** Resolves when it has closed. Rejects if it stopped by itself. */
   run(): Promise<void>;
   renew(renewal: Renewal): void;
@@ -156,7 +158,12 @@ async function serve(name: string, served: Served): Promise<number> {
   try {
     const fields = await startedOf(served, () => signals > 0);
     if (fields === undefined) return 0;
-    if (signals === 0) log.info(`The ${name} is ready`, fields);
+    const tell = (state: string): void => {
+      if (signals === 0) log.info(`The ${name} ${state}`, fields);
+    };
+    const pending = served.pendingChecks?.();
+    tell(pending ? "has started" : "is ready");
+    void pending?.then((hasPassed) => hasPassed && tell("is ready"));
     await served.run();
     return 0;
   } finally {

@@ -28,7 +28,7 @@ const typeOf = {
 } as const;
 
 export function longForm(written: PipelineConfig): LongForm {
-  const chains = written.edges.map(edgesOf);
+  const chains = withoutRepeats(written.edges.map(edgesOf));
   const origins = chains.flatMap((chain, at) => chain.map(() => at));
   const edges = chains.flat();
   const targets = new Set(edges.map(({ toStage }) => toStage));
@@ -79,6 +79,19 @@ function edgesOf(edge: Edge): readonly Edge[] {
     fromStage: ids[at]!,
     toStage,
   }));
+}
+
+/** Chains can begin alike, as `in -> price -> store` and `in -> price -> mail` do. */
+function withoutRepeats(chains: readonly (readonly Edge[])[]): Edge[][] {
+  const seen = new Set<string>();
+  return chains.map((chain) =>
+    chain.filter(({ fromStage, toStage, condition }) => {
+      const key = JSON.stringify([fromStage, toStage, condition]);
+      const isFirst = !seen.has(key);
+      seen.add(key);
+      return isFirst;
+    })
+  );
 }
 
 function longStage(

@@ -17,7 +17,7 @@ export function textOf(failure: Failure | undefined): string {
 export function statusOf(stage: StageReport, skipped = 0): StageStatus {
   return {
     recordsProcessed: BigInt(stage.processed),
-    recordsBuffered: BigInt(stage.buffered),
+    recordsBuffered: BigInt(stage.buffered + (stage.heldForOrder ?? 0)),
     errors: BigInt(stage.errors),
     avgLatencyMs: stage.avgLatencyMs,
     trouble: textOf(stage.trouble),

@@ -42,6 +42,7 @@ export class StartChecks {
   readonly #settled = Promise.withResolvers<void>();
   readonly #running: Promise<void>;
   #portsUntilMs: number | undefined;
+  #hasPassed = false;
 
   constructor(
     options: ResolvedRouterOptions,
@@ -58,6 +59,12 @@ export class StartChecks {
     return inTime(startSettleMs, this.#settled.promise);
   }
 
+  /** Undefined if the checks have passed. Otherwise it resolves with true when they do, or with false at the stop. */
+  pending(): Promise<boolean> | undefined {
+    if (this.#hasPassed) return undefined;
+    return this.#running.then(() => this.#hasPassed, () => false);
+  }
+
   /** Idempotent. */
   close(): Promise<void> {
     this.#closing.abort();
@@ -70,6 +77,7 @@ export class StartChecks {
     while (!signal.aborted) {
       const obstacle = await this.#obstacle();
       readiness.waitFor(obstacle?.reason);
+      this.#hasPassed = obstacle === undefined;
       if (obstacle === undefined) return;
       const { reason, isFault } = obstacle;
       if (isFault && reason !== logged) {

@@ -58,6 +58,10 @@ Deno.test("a router with --require-stages names what it lacks at its start, and 
       taken.use(Deno.listen({ hostname: "127.0.0.1", port }));
     });
     await says(`cannot run stage "b/next": Cannot read \${file:${secret}}`);
+    await router.process.line("The router has started");
+    const saysReady = () =>
+      router.process.lines.some((line) => line.includes("The router is ready"));
+    assertEquals(saysReady(), false);
     Deno.writeTextFileSync(secret, "key");
     await says(
       `stage "a/in" is not open: Cannot listen on "127.0.0.1:${port}"`,
@@ -65,6 +69,7 @@ Deno.test("a router with --require-stages names what it lacks at its start, and 
     await using admin = await AdminClient.connect(router.url);
     await admin.disablePipeline("a");
     await says("ready\n");
+    await until(saysReady);
 
     await admin.enablePipeline("a");
     await until(async () => !!(await router.stage("a", "in"))?.trouble);

@@ -10,6 +10,10 @@ import {
   hasCode,
   invalidArgument,
 } from "../../../base/errors.ts";
+import {
+  previousRelease,
+  previousVersion,
+} from "../../../core/cluster/state/command_levels.ts";
 import type { WayBack } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
 import type { ClusterClient } from "../../../../clients/cluster_client.ts";
@@ -86,9 +90,8 @@ export async function nodes(
   noteAlert(status, note);
   const form = writeForm(clusterType, status, true);
   const rows = fieldAt(form, "nodes") as Form[];
-  const notes: Column[] = rows.some((row) => fieldAt(row, "note"))
-    ? [["NOTE", "note"]]
-    : [];
+  const noteOf = (row: Form) => nodeNote(row, rows);
+  const notes: Column[] = rows.some(noteOf) ? [["NOTE", noteOf]] : [];
   show({ forms: form, table: () => rowsOf([...nodeColumns, ...notes], rows) });
   const isTable = (flags.text("output") ?? "table") === "table";
   if (!isTable) return;
@@ -98,13 +101,28 @@ export async function nodes(
   if (wayBack) note(wayBackText(wayBack));
 }
 
+/** Only the leader knows who answers. The cluster removes a router without a vote by itself, if its note says so. */
+export function nodeNote(node: Form, all: readonly Form[]): string {
+  const note = `${fieldAt(node, "note") ?? ""}`;
+  const hasLeader = all.some((each) =>
+    fieldAt(each, "role") === "leader" && fieldAt(each, "healthy")
+  );
+  const leaves = note !== "" && fieldAt(node, "role") === "learner";
+  if (fieldAt(node, "healthy") || !hasLeader || leaves) return note;
+  const step = `if it is gone for good, run "conveyor nodes remove ${
+    fieldAt(node, "node_id")
+  }"`;
+  return note ? `${note}; ${step}` : step;
+}
+
+/** No router knows whether its cluster was upgraded, so both sentences hold for a new cluster too. */
 export function wayBackText({ release, possible, reason }: WayBack): string {
-  const going = `Going back to release ${release}`;
+  const name = release === previousRelease.commit
+    ? `Version ${previousVersion}`
+    : `Release ${release}`;
   return possible
-    ? `${going} is possible: restart the routers with it, one by one`
-    : `${going} needs a backup from before the upgrade${
-      reason && `: ${reason}`
-    }`;
+    ? `${name} can run this cluster too`
+    : `${name} cannot run this cluster${reason && `: ${reason}`}`;
 }
 
 /** A new node gets no vote yet: it would count as a voter before it has the log. */

@@ -1,5 +1,6 @@
 /** The router as a command. With a file or a folder, it applies its pipelines at the start, on SIGHUP, and after a change. */
 import { statSync } from "node:fs";
+import { routerParts } from "../../../router/router_parts.ts";
 import { invalidArgument, notAccepted } from "../../../base/errors.ts";
 import { joinNeeds } from "../../../base/permissions.ts";
 import type { Command } from "../../process/run_server.ts";
@@ -56,6 +57,7 @@ export const routerCommand: Command<ServeOptions> = {
         await files?.start();
         return { grpc, ...(raft ? { raft } : {}), ...(http ? { http } : {}) };
       },
+      pendingChecks: () => routerParts.get(router)!.pendingChecks(),
       run: () => router.run(),
       renew: (renewal) => router.renew(renewal),
       close: async () => {

@@ -1,7 +1,7 @@
 /**
  * `status`: shows the stages of pipelines. Each router processes its own share of the records, so
  * all routers named by `--router` are asked. The first one also reports the sidecars: their share
- * is added to that of a single router, and has its own line if there are several.
+ * is added to that of a single router, and has its own form if there are several. The table has the sums.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { ownEntry } from "../../../base/own_entry.ts";
@@ -27,6 +27,7 @@ import { existing } from "../pipelines/pipelines.ts";
 import { bufferTexts, lagText, oldestText } from "./lag_text.ts";
 import { limitLines } from "./limit_lines.ts";
 import { scheduleField, scheduleLines } from "./schedule_lines.ts";
+import { stageSums } from "./stage_sums.ts";
 import { StatusProblems } from "./problems.ts";
 import { troubleText } from "./trouble_text.ts";
 
@@ -181,19 +182,21 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
     },
   );
   if (answered === 0) return problems.lines.forEach((it) => call.note(it));
+  const isByRouter = flags.isSet("by-router");
+  const rows = isAlone || isByRouter ? forms : stageSums(forms);
   call.show({
     forms,
     table: () =>
       rowsOf([
-        ...session.routers.length > 1 ? [routerColumn] : [],
+        ...isByRouter ? [routerColumn] : [],
         ...columns.slice(0, 4),
-        ...endedColumns(forms),
+        ...endedColumns(rows),
         columns[4]!,
-        ...behindColumns.filter(([, text]) => forms.some(text)),
+        ...behindColumns.filter(([, text]) => rows.some(text)),
         ...columns.slice(5),
         ...withRate ? [rateColumn] : [],
         ["TROUBLE", (form) => troubleText(form, problems.open)],
-      ], forms),
+      ], rows),
     below: [
       ...limitLines(forms, !isAlone),
       ...mirrors.values(),

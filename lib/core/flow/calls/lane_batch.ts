@@ -318,6 +318,17 @@ export class LaneBatch {
     }
   }
 
+  /** The number of finished records whose outputs wait for an earlier record. */
+  get heldForOrder(): number {
+    if (this.#isOneForEach) return this.count - this.#next;
+    let held = 0;
+    for (let position = this.#next; position < this.count; position++) {
+      const isDone = this.statuses[position] === RecordStatus.Done;
+      if (isDone && this.#outputsOf[position]) held++;
+    }
+    return held;
+  }
+
   /** Finds the records in these slots. Unfinished ones get `state`. */
   *find(slots: ReadonlySet<number>, state: RecordState): Iterable<Sighting> {
     for (let position = this.#next; position < this.count; position++) {

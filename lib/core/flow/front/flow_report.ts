@@ -24,6 +24,8 @@ export interface StageReport {
   readonly buffered: number;
   /** Time since the oldest of these records arrived. 0 if there is none. */
   readonly oldestMs: number;
+  /** The processed records that wait for an earlier one. `buffered` lacks them. */
+  readonly heldForOrder?: number;
   readonly errors: number;
   readonly deadLettered: number;
   readonly filtered: number;
@@ -137,6 +139,7 @@ function sum(
   return {
     ...restingReport(stage.counters, stage.settings.kind === "source"),
     buffered: (before?.buffered ?? 0) + stage.buffered,
+    heldForOrder: (before?.heldForOrder ?? 0) + stage.heldForOrder,
     oldestMs: Math.max(before?.oldestMs ?? 0, stage.oldestMs),
     trouble: before?.trouble ?? stage.trouble,
     blocked: before?.blocked ?? stage.blockedRecords[0],

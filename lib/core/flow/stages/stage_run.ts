@@ -135,7 +135,13 @@ export class StageRun implements LaneStage {
       (this.dedupe?.count ?? 0);
   }
 
-  /** Time since the oldest of these records arrived. 0 if there is none. */
+  /** Finished records that wait for an earlier one of their lane. */
+  get heldForOrder(): number {
+    return this.#lanes.flatMap(({ runs }) => runs)
+      .reduce((sum, { batch }) => sum + batch.heldForOrder, 0);
+  }
+
+  /** Time since the oldest of its records arrived. 0 if there is none. */
   get oldestMs(): number {
     return this.oldestMsAmong(everySlot);
   }

@@ -57,7 +57,8 @@ const kinds = {
   router_unreachable: {
     severity: "critical",
     opensAfterMs: minuteMs,
-    advice: "Read the last line of its log, and start it again",
+    advice:
+      'Read the last line of its log, and start it again. If it is gone for good, remove it with "conveyor nodes remove"',
   },
   disk_slow: {
     severity: "critical",

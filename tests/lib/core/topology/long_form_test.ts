@@ -60,3 +60,21 @@ Deno.test("longForm() refuses a stage with both forms", () => {
   );
   assertEquals(faults.map(({ field }) => field), ["stages[0]"]);
 });
+
+Deno.test("longForm() counts an identical edge once, and keeps one with another condition", () => {
+  const paid = edge("price", "mail", { recordType: "paid" });
+  const { config, writtenAt } = longForm(decodedConfig({
+    edges: [
+      { fromStage: "in -> price -> store" },
+      { fromStage: "in -> price -> mail" },
+      paid,
+      paid,
+    ],
+  }));
+  assertEquals(
+    config.edges.map(({ fromStage, toStage }) => `${fromStage} ${toStage}`),
+    ["in price", "price store", "price mail", "price mail"],
+  );
+  const { field } = writtenAt({ field: "edges[2]", description: "" });
+  assertEquals(field, "edges[1]");
+});

@@ -9,6 +9,7 @@ import {
 /** Advice that needs no row, with the reason. */
 const exempt: Partial<Record<AdviceName, string>> = {
   no_leader: "it repairs the cluster, and changes no pipeline",
+  router_unreachable: "it repairs the cluster, and changes no pipeline",
   other_history: "it repairs the cluster, and changes no pipeline",
   certificate: "its commands change no pipeline, and their own tests run them",
   gap: "its command only lists data that never arrived",

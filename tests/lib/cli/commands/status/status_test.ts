@@ -22,12 +22,19 @@ async function tableOf(description: unknown): Promise<readonly string[][]> {
 }
 
 /** Each description is the answer of one router. */
-async function findingsOf(...descriptions: unknown[]): Promise<Findings> {
+function findingsOf(...descriptions: unknown[]): Promise<Findings> {
+  return findingsWith([], descriptions);
+}
+
+async function findingsWith(
+  flags: readonly string[],
+  descriptions: readonly unknown[],
+): Promise<Findings> {
   const routers = descriptions.map((_, n) => `http://router:${n + 1}`);
   const shown: Findings[] = [];
   const call = {
     words: ["orders"],
-    flags: { isSet: () => false },
+    flags: { isSet: (name: string) => flags.includes(name) },
     session: {
       routers,
       admin: ([router] = routers) => ({
@@ -213,5 +220,49 @@ Deno.test("status shows the skipped records of each router, if any has some", as
     return rows.map((row) => row[head!.indexOf("SKIPPED")]).join();
   };
   assertEquals(await skippedAt(undefined), ",");
-  assertEquals(await skippedAt(3n, undefined, 4n), "0,3,0,0,0,4");
+  assertEquals(await skippedAt(3n, undefined, 4n), "0,7");
+});
+
+Deno.test("status adds the routers and the sidecars, unless it has --by-router", async () => {
+  const at = (
+    recordsProcessed: bigint,
+    avgLatencyMs: number,
+    trouble = "",
+  ) => ({
+    out: {
+      ...stage,
+      recordsProcessed,
+      recordsBuffered: 1n,
+      avgLatencyMs,
+      trouble,
+    },
+  });
+  const descriptions = [at(1n, 10), at(3n, 2, "away")].map((stageStatuses) => ({
+    config: pipelineConfig({ id: "orders" }),
+    status: {
+      enabled: true,
+      stageStatuses,
+      sidecarStatuses: at(4n, 2, "away"),
+      mirrors: {},
+      gaps: {},
+      lags: {
+        in: { amount: 5n, unit: "records", ageMs: 0n, error: "", ended: "" },
+      },
+      lagWarnings: [],
+      excludedRouters: [],
+      deadLetters: { out: 2n },
+    },
+  }));
+  const { table, forms } = await findingsWith([], descriptions);
+  const [head, source, sink, ...others] = table();
+  const cells = ["DONE", "DEAD LETTERS", "WAITING", "LATENCY MS", "TROUBLE"]
+    .map((name) => sink![head!.indexOf(name)]);
+  assertEquals([cells, others], [["8", "4", "3", "3", "away"], []]);
+  assertEquals(source![head!.indexOf("LAG")], "5 records");
+  assertEquals([forms].flat().length, 6);
+  const apart = await findingsWith(["by-router"], descriptions);
+  assertEquals(
+    [...new Set(apart.table().map(([router]) => router))],
+    ["ROUTER", "http://router:1", "sidecars", "http://router:2"],
+  );
 });

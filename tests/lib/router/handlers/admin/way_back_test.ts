@@ -21,8 +21,12 @@ Deno.test("wayBack() names a pipeline with a setting that the release lacks", as
     reason: "",
   });
   assertEquals(
+    wayBackText(wayBack(replicated)),
+    "Version 0.2.0 can run this cluster too",
+  );
+  assertEquals(
     wayBackText(wayBack(replicated, { commit: "abc", level: oldestLevel - 1 })),
-    'Going back to release abc needs a backup from before the upgrade: that release lacks a setting of pipeline "orders"',
+    'Release abc cannot run this cluster: that release lacks a setting of pipeline "orders"',
   );
 });
 
@@ -41,6 +45,6 @@ Deno.test("wayBack() ends for good with the first entry above the level of the r
   await cluster.node(1).replicated.upToDate();
   assertMatch(
     wayBackText(wayBack(cluster.node(1).replicated)),
-    /needs a backup .* has since been removed. .* a fresh backup/,
+    /^Version 0\.2\.0 cannot run .* has since been removed. .* a fresh backup/,
   );
 });
