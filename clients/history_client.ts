@@ -8,6 +8,7 @@ import type {
   GetVersionResponse,
   HistoryLine,
   PreviewEditRequest,
+  WantedGrants,
 } from "../proto/messages/history.ts";
 import { adminService, historyService } from "../proto/services.ts";
 import type { ChangePipelineOptions } from "./pipeline_init.ts";
@@ -51,6 +52,15 @@ export class HistoryClient extends Client {
     options?: CallOptions,
   ): Promise<readonly string[]> {
     return (await this.call(methods.previewEdit, change, options)).effects;
+  }
+
+  /** The flags that give the router these grants beside its own. Undefined if the caller may not know them. */
+  async grantFlags(
+    grants: MessageInit<WantedGrants>,
+    options?: CallOptions,
+  ): Promise<string | undefined> {
+    return (await this.call(methods.previewEdit, { grants }, options))
+      .grantFlags;
   }
 
   /**

@@ -79,6 +79,23 @@ export interface PreviewEditRequest {
   config?: PipelineConfig | undefined;
   /** Id of the pipeline to delete. */
   pipelineId: string;
+  /**
+   * If set, the answer has only grant_flags, and the other fields are ignored.
+   */
+  grants?: WantedGrants | undefined;
+}
+
+/**
+ * What pipelines need of the router's flags --connector-env, --connector-dirs
+ * and --connector-hosts.
+ */
+export interface WantedGrants {
+  /** Names of environment variables. */
+  env: string[];
+  /** Paths of files and folders. */
+  dirs: string[];
+  /** Hosts, or hosts with their ports. */
+  hosts: string[];
 }
 
 /** What a change would do to data. */
@@ -88,4 +105,10 @@ export interface PreviewEditResponse {
    * Empty if it touches no data.
    */
   effects: string[];
+  /**
+   * The flags that grant the request's grants beside those that the router has,
+   * as words of a shell. Empty if it lacks none. Absent unless the caller is an
+   * operator without limits.
+   */
+  grantFlags?: string | undefined;
 }

@@ -304,4 +304,12 @@ export const leakMutants: readonly Mutant[] = [{
     from: 'reach?.has(id, "storedPipeline") ?? true',
     to: "true",
   }],
+}, {
+  name: "leaks: a dry run shows a viewer the grants of the router",
+  job: "integration/access/grant_flags",
+  edits: [{
+    file: "lib/router/handlers/admin/history_handler.ts",
+    from: "return mayApply ?",
+    to: "return grants ?",
+  }],
 }];

@@ -53,8 +53,13 @@ export const ownerMutants: readonly Mutant[] = [
   }),
   ofOwner("a sidecar sets a record aside for each caller", "lend no rights", {
     file: "lib/router/handlers/source/data_plane_handler.ts",
-    from: "this.#parts.pod?.requireRouter?.(call);",
-    to: "",
+    from: "this.#parts.pod?.requireRouter?.(call);\n    const pipeline",
+    to: "const pipeline",
+  }),
+  ofOwner("a sidecar shows a blocked record to each caller", "lend no rights", {
+    file: "lib/router/handlers/source/data_plane_handler.ts",
+    from: "this.#parts.pod?.requireRouter?.(call);\n    const name",
+    to: "const name",
   }),
   ofOwner("a client sends any file that a server names", "another file", {
     file: "lib/core/net/access/owner_file.ts",

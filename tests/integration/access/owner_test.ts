@@ -381,8 +381,12 @@ test("a cluster and its sidecar need no file of each other, and lend no rights",
 
   await using toPod = await connect(pod);
   const record = { pipelineId: "own", recordName: "none" };
-  const { setAsideHere } = sidecarDataService.methods;
+  const { getBlockedHere, setAsideHere } = sidecarDataService.methods;
   await rejection(toPod.unary(setAsideHere, record), Code.PermissionDenied);
+  await rejection(
+    toPod.unary(getBlockedHere, { recordName: "any" }),
+    Code.PermissionDenied,
+  );
   // Each router and the sidecar answer the router that asks for the owner.
   await rejection(
     toPod.unary(lettersService.methods.setAside, record),

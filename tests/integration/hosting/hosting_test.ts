@@ -238,7 +238,13 @@ edges: [in -> a, in -> b]`;
     (await ctl(["apply", "--dry-run", "-f", path], {})).stderr,
     "--connector-env=API_TOKEN '--connector-hosts=127.0.0.1:2,127.0.0.1:3'",
   );
+  const dryRun = () => router.ctl("apply", "--dry-run", "-f", path);
+  assertStringIncludes(
+    (await dryRun()).stderr,
+    `Start each router with: ${wholeText}\n`,
+  );
   await restartWith(whole);
+  assertEquals((await dryRun()).stderr.match(/--connector/), null);
   await router.apply(file);
   await restartWith(granting("OTHER", "localhost:1"));
   await until(() =>

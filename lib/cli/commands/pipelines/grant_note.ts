@@ -1,13 +1,36 @@
 /** Names the grants that pipeline files need. A router cannot name a host inside a variable that it may not read. */
 import type { FilePipeline } from "../../../pipelines/files/pipeline_file.ts";
+import type { WantedGrants } from "../../../router/hosting/stages/wanted_grants.ts";
 import type { Call } from "../../command.ts";
 
+/** A named router adds the grants that it has, so that the flags can replace its own. */
 export async function noteGrants(
-  { note }: Call,
+  { note, session }: Call,
   pipelines: readonly FilePipeline[],
 ): Promise<void> {
-  const { all } = await flagsOf(pipelines);
-  if (all) note(`Beyond loopback, add to the grants of each router: ${all}`);
+  const { wanted, all } = await flagsOf(pipelines);
+  if (!all) return;
+  // The preview of the effects reports a router that cannot answer.
+  const whole = session.namesRouter
+    ? await flagsAtRouter(session, wanted).catch(() => undefined)
+    : undefined;
+  if (whole === undefined) {
+    note(`Beyond loopback, add to the grants of each router: ${all}`);
+  } else if (whole !== "") {
+    note(`The router lacks grants. Start each router with: ${whole}`);
+  }
+}
+
+async function flagsAtRouter(
+  session: Call["session"],
+  { env, dirs, hosts }: WantedGrants,
+): Promise<string | undefined> {
+  await using history = await session.history();
+  return await history.grantFlags({
+    env: [...env],
+    dirs: [...dirs],
+    hosts: [...hosts],
+  });
 }
 
 /** Completes a refusal for missing grants. */
@@ -23,7 +46,13 @@ export async function noteHostsInVariables(
 /** Of the values of this process, the flags show only hosts. */
 async function flagsOf(
   pipelines: readonly FilePipeline[],
-): Promise<{ readonly all: string; readonly inVariables: string }> {
+): Promise<
+  {
+    readonly wanted: WantedGrants;
+    readonly all: string;
+    readonly inVariables: string;
+  }
+> {
   const { Grants } = await import("../../../router/hosting/stages/grants.ts");
   const { flagsText, wantedGrants } = await import(
     "../../../router/hosting/stages/wanted_grants.ts"
@@ -36,8 +65,10 @@ async function flagsOf(
     new Grants(false, { env: ["*"] }),
   );
   const further = hosts.filter((host) => !written.hosts.includes(host));
+  const wanted = { ...written, hosts };
   return {
-    all: flagsText(none, { ...written, hosts }),
+    wanted,
+    all: flagsText(none, wanted),
     inVariables: flagsText(none, { env: [], dirs: [], hosts: further }),
   };
 }

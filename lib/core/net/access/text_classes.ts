@@ -92,7 +92,7 @@ const fields: Readonly<Record<TextClass, Fields>> = {
     "common.Related": ["kind", "names", "command"],
     "common.Watermark": ["sourceId"],
     "history.HistoryLine": ["author", "kind"],
-    "history.PreviewEditResponse": ["effects"],
+    "history.PreviewEditResponse": ["effects", "grantFlags"],
     "registry.AssignPartitions": ["groupId"],
     "registry.DrainCommand": ["reason"],
     "registry.EndpointInfo": ["serviceId"],

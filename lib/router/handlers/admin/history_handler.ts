@@ -75,9 +75,14 @@ export class HistoryHandler implements HistoryHandlers {
   };
 
   previewEdit: HistoryHandlers["previewEdit"] = async (
-    { config, pipelineId },
-    { signal },
+    { config, pipelineId, grants },
+    { signal, role, reach },
   ) => {
+    if (grants) {
+      // The router's grants can name the hosts and the variables of other teams.
+      const mayApply = !reach && (role === undefined || role === "operator");
+      return mayApply ? { grantFlags: this.#edits.grantFlags(grants) } : {};
+    }
     const { pipelines } = await this.#replicated.upToDate(signal);
     if (config) return { effects: await this.#edits.preview(config) };
     requiredString("pipeline_id", pipelineId);

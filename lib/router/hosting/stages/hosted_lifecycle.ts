@@ -60,6 +60,7 @@ const verifyRunsMax = 4;
 
 export class HostedLifecycle {
   readonly gaps: ConnectorHost["gaps"];
+  readonly grants: ConnectorHost["grants"];
   readonly bounds: HostedBounds;
   readonly probes: SourceProbes;
   readonly #host: ConnectorHost;
@@ -74,6 +75,7 @@ export class HostedLifecycle {
     this.#running = running;
     this.bounds = bounds;
     this.gaps = host.gaps;
+    this.grants = host.grants;
     this.probes = new SourceProbes(host);
     this.#host = host;
   }

@@ -9,6 +9,10 @@ import {
 } from "../../../../base/errors.ts";
 import { confirmedKey } from "../../../../core/net/confirmed.ts";
 import type { HostedLifecycle } from "../../../hosting/stages/hosted_lifecycle.ts";
+import {
+  flagsText,
+  type WantedGrants,
+} from "../../../hosting/stages/wanted_grants.ts";
 import type { ReplicatedState } from "../../../../core/cluster/consensus/replicated_state.ts";
 import { hostedCount } from "../../../../core/cluster/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../../../core/cluster/state/pipelines.ts";
@@ -182,6 +186,11 @@ export class PipelineEdits {
         unquotedFailure,
       );
     return [...review.lines, ...kept ? [drainLine(kept)] : []];
+  }
+
+  /** The flags with which this router has `wanted` too. Empty if it lacks nothing. */
+  grantFlags(wanted: WantedGrants): string {
+    return flagsText(this.#hosted.grants, wanted);
   }
 
   /** Waits for the sources of a pipeline that was enabled. */
