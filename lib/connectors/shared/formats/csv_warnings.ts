@@ -16,7 +16,6 @@ const labelStarts = new Set(
 export class CsvWarnings extends TableWarnings {
   /** The start of the first name, as a line has it. */
   readonly #firstName: Uint8Array;
-  readonly #fromByte: number;
   /** An earlier row whose quote is open. */
   #earlier: CsvFields | undefined;
 
@@ -29,7 +28,6 @@ export class CsvWarnings extends TableWarnings {
     super(out, names, !!header && fromByte < header.byte);
     const [start] = (names.find(Boolean) ?? "").split('"');
     this.#firstName = encoder.encode(start);
-    this.#fromByte = fromByte;
   }
 
   /** The cells of a line that is a whole row. Undefined if the row is plainly data. */
@@ -50,7 +48,6 @@ export class CsvWarnings extends TableWarnings {
 
   /** Takes a line that an earlier read has passed on, so that a restart finds the same totals. */
   addEarlier(line: Line, dialect: Dialect): void {
-    this.lacksRows = line.byte < this.#fromByte;
     if (!this.needsRow) return;
     const fields = this.#earlier ??= new CsvFields(dialect, "quote");
     fields.add(line.toString());

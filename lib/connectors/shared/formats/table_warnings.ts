@@ -15,7 +15,7 @@ import {
 import { quote } from "../../../base/errors.ts";
 import { type Advice, guess, ofSource } from "../../../base/problem.ts";
 
-/** Rows at the start of a table that are compared with the sum of the rows above. A later total needs a label, and is larger than their sum. */
+/** Rows at the start of a table that are compared with the sum of the rows above. A later total only causes a warning. */
 export const summedRowsMax = 250;
 
 const dropIt = "is read as data: delete it, or drop it with a function";
@@ -69,8 +69,6 @@ export class TableWarnings {
   isAfterGap = false;
   /** The caller sets it for the rows that an earlier read has passed on. They count for the sums, and cause no warning. */
   isRepeat = false;
-  /** The caller sets it if it has jumped over rows. */
-  lacksRows = false;
   /** The caller sets it if it has found a header below so many lines. */
   titleLines: number | undefined;
   readonly #out: Pick<RowOutput, "warn">;
@@ -129,7 +127,6 @@ export class TableWarnings {
       label,
       amounts,
       isBare: cells.filter(isWord).length === 1,
-      isLate: this.lacksRows || this.#rows >= summedRowsMax,
     });
   }
 

@@ -61,8 +61,6 @@ export interface Candidate {
   readonly amounts: readonly Amount[];
   /** True if the label is the only text of the row. */
   readonly isBare: boolean;
-  /** True if the sums lack some rows, so that a total is larger than they are. */
-  readonly isLate: boolean;
 }
 
 export function hasLabel(cell: string): boolean {
@@ -71,21 +69,14 @@ export function hasLabel(cell: string): boolean {
 
 /** For a row whose first cell `hasLabel`. */
 export function isTotal(
-  { label, amounts, isBare, isLate }: Candidate,
+  { label, amounts, isBare }: Candidate,
 ): boolean {
   if (amounts.some(isUnlikelySum)) return true;
   if (!isBare || !totalLabel.test(label) || amounts.length === 0) return false;
-  return amounts.every(({ amount, sums }) =>
-    sums.some((it) => it.is(amount))
-  ) ||
-    isLate && amounts.some(exceedsSum);
+  return amounts.every(({ amount, sums }) => sums.some((it) => it.is(amount)));
 }
 
 function isUnlikelySum({ amount, sums }: Amount): boolean {
   const isSmall = Number.isInteger(amount) && Math.abs(amount) < unlikelySumMin;
   return !isSmall && sums.some((sum) => sum.parts > 1 && sum.is(amount));
-}
-
-function exceedsSum({ amount, sums: [all] }: Amount): boolean {
-  return all!.parts > 1 && amount / all!.value > 1;
 }

@@ -212,7 +212,7 @@ Deno.test("a row with the label and the sum of a total is unreadable, also after
       [5, 8, 9],
     ],
     ["name,n\nAnn,3\nTotal,3", [3]],
-    [`${long}Ed,Ulm,1000\nTotal,,1549.75`, [summedRowsMax + 6]],
+    [`${long}Total,,9000`, []],
     ["firm,rank,sales\nShell,1,500\nEni,2,300\nTotal,3,410", []],
     ["firm,year,sales\nShell,2024,5\nTotal,2024,7", []],
     [`${long}Total,Paris,9000`, []],

@@ -18,14 +18,12 @@ Deno.test("isTotal() needs more signs for a sum that can be chance", () => {
     ["Total", [1, 2], 3, {}, true],
     ["Total", [1, 2], 3, { isBare: false }, false],
     ["Total", [10, 20], 31, {}, false],
-    ["Total", [10, 20], 31, { isLate: true }, true],
-    ["Total", [10, 20], 29, { isLate: true }, false],
   ] as const;
   for (const [label, above, amount, signs, expected] of samples) {
     const sum = new Sum();
     for (const each of above) sum.add(each);
     const amounts = [{ amount, sums: [sum] }];
-    const row = { label, amounts, isBare: true, isLate: false, ...signs };
+    const row = { label, amounts, isBare: true, ...signs };
     assertEquals(isTotal(row), expected, `${label} ${amount}`);
   }
 });
