@@ -33,7 +33,7 @@ import { gapOf, overrunGapOf } from "./losses.ts";
 import { type SourceFile, sourceFile } from "./open_binary_file.ts";
 import { stemOf } from "./path_pattern.ts";
 import { type HeldFile, QuickRotations } from "./quick_rotations.ts";
-import { reportSecondRead } from "./second_reads.ts";
+import { reportCut } from "./second_reads.ts";
 import {
   type Copy,
   findCopies,
@@ -68,7 +68,9 @@ export class FileFinder implements Disposable {
   readonly #rotations: QuickRotations;
   /** The matching files of the last scan. */
   matching: Listing["files"] = new Map();
-  /** The same files by their paths without links. */
+  /** The copies that the last scan has found, by the identities of the lost files. */
+  copies: ReadonlyMap<string, Copy> = new Map();
+  /** The matching files by their paths without links. */
   #byReal = new Map<string, FoundFile>();
   /** The last listing whose new files are all held. */
   #heldListing: Listing | undefined;
@@ -220,7 +222,7 @@ export class FileFinder implements Disposable {
     fresh: readonly FoundFile[],
     wasAway: boolean,
   ): AsyncGenerator<ReadEvent, FoundFile[]> {
-    const options = this.#options, { path, follow } = options;
+    const options = this.#options, { path, follow, appending } = options;
     const isFollowed = stemTest(options, listing);
     let around: Promise<FoundFile[]> | undefined;
     const neighbors = () =>
@@ -267,11 +269,11 @@ export class FileFinder implements Disposable {
     const stamps = new Set(
       gone.map(({ bookmark }) => withoutPath(bookmark.id)),
     );
-    const copies = await findCopies(
+    const copies = this.copies = await findCopies(
       lost.map(({ bookmark }) => bookmark),
       candidates.filter(({ id, real }) =>
         files.has(id) || stamps.has(withoutPath(id)) ||
-        follow && isFollowed(stemOf(real))
+        (follow || appending) && isFollowed(stemOf(real))
       ),
       (file) => this.#tryOpen(file, new Map()),
       this.#partitionOf,
@@ -323,7 +325,8 @@ export class FileFinder implements Disposable {
       this.#park({ ...firstBookmark(file.id), isOwed: true, modifiedMs });
     }
     for (const { bookmark } of copies.values()) this.#park(bookmark);
-    const restarted = cut.map((file) => this.#restart(file));
+    const restarted: FoundFile[] = [];
+    for (const file of cut) restarted.push(await this.#restart(file));
     const copied = copies.values().map(({ file }) => file);
     const rotated = this.#withTheirLogs(missed);
     return [...copied, ...rotated, ...unopened, ...continued, ...restarted];
@@ -412,12 +415,10 @@ export class FileFinder implements Disposable {
     return recognizer(known.map((files) => files.keys()));
   }
 
-  #restart(file: SourceFile): FoundFile {
-    const { id, generation, byte } = file.bookmark;
+  async #restart(file: SourceFile): Promise<FoundFile> {
+    const { id, generation } = file.bookmark;
     const found = this.matching.get(id) ?? file.found;
-    const text = "File truncated or overwritten: reading it from the start";
-    const fields = { file: found.path, bytesRead: byte };
-    reportSecondRead(this.#options, this.#stage.log, text, fields);
+    await reportCut(this.#options, this.#stage, found, file.bookmark, this);
     this.open.delete(id);
     this.#held.set(id, { found, file: file.handle });
     this.parked.set(id, { ...firstBookmark(id, generation + 1), isOwed: true });

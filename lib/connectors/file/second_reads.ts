@@ -7,9 +7,9 @@ import {
   secondReadRefusal,
 } from "../shared/files/read_names.ts";
 import type { FileSettings } from "./definition.ts";
-import { bookmarksOf } from "./file_cursor.ts";
+import { type Bookmark, bookmarksOf } from "./file_cursor.ts";
 import type { FoundFile } from "./listing.ts";
-import { stemOf } from "./path_pattern.ts";
+import { isRotatedLog } from "./rotated_log.ts";
 
 /** Throws FailedPrecondition if totals could count these lines twice, or if a run could add them twice. */
 export function reportSecondRead(
@@ -31,34 +31,54 @@ export function reportSecondRead(
   );
 }
 
+/** As `reportSecondRead`, for a file that was truncated or overwritten. A rotated log adds no row twice. */
+export async function reportCut(
+  options: FileSettings,
+  stage: StageContext,
+  found: FoundFile,
+  { id, byte }: Bookmark,
+  { copies }: Pick<Scan, "copies">,
+): Promise<void> {
+  const isLog = options.appending &&
+    await isRotatedLog(copies.get(id)?.file, found, options, stage);
+  reportSecondRead(
+    isLog ? { ...options, appending: undefined } : options,
+    stage.log,
+    "File truncated or overwritten: reading it from the start",
+    { file: found.path, bytesRead: byte },
+  );
+}
+
 interface Scan {
   readonly matching: ReadonlyMap<string, FoundFile>;
   /** The files with a bookmark, which continue an earlier file. */
   readonly open: ReadonlyMap<string, { readonly found: FoundFile }>;
   readonly parked: ReadonlyMap<string, unknown>;
+  /** The copies of the files that are gone, by the identities of those. */
+  readonly copies: ReadonlyMap<string, { readonly file: FoundFile }>;
 }
 
 /**
  * Throws FailedPrecondition if another file has taken the path of one that a run has read up to `cursor`.
- * A log is an exception: its earlier file is still there, with the name of a rotation.
+ * A log that was rotated is an exception.
  */
 export async function requireNoneReplaced(
-  { appending }: FileSettings,
+  options: FileSettings,
   stage: StageContext,
   cursor: string,
-  { matching, open, parked }: Scan,
+  { matching, open, parked, copies }: Scan,
 ): Promise<void> {
+  const { appending } = options;
   if (!appending) return;
   const bookmarks = bookmarksOf(cursor, false);
   const files = [...matching.values()]
     .sort((a, b) => a.modifiedMs - b.modifiedMs)
     .map(({ path, id }) => ({ name: path, version: id }));
-  const isRotated = (earlier: string, id: string): boolean => {
-    const file = open.get(earlier)?.found;
-    return !!file && stemOf(file.real) === matching.get(id)!.real;
+  const wasRead = async (earlier: string, id: string): Promise<boolean> => {
+    if (!bookmarks.get(earlier)?.byte || matching.has(earlier)) return false;
+    if (open.has(id) || parked.has(id)) return false;
+    const old = open.get(earlier)?.found ?? copies.get(earlier)?.file;
+    return !await isRotatedLog(old, matching.get(id)!, options, stage);
   };
-  const wasRead = (earlier: string, id: string): boolean =>
-    !!bookmarks.get(earlier)?.byte && !matching.has(earlier) &&
-    !open.has(id) && !parked.has(id) && !isRotated(earlier, id);
   await requireNewNames(stage, appending, files, wasRead);
 }

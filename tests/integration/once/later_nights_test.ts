@@ -1,6 +1,7 @@
 /** Goal: a later run of `once --data-dir` neither repeats nor lacks rows after its files have changed. Method: real files. */
 import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
@@ -84,6 +85,40 @@ for (const [way, write] of Object.entries(exports)) {
     pipeline({ require_empty: false });
     await folder.ends(0);
     assertEquals(folder.ids(), [3, 1, 2, 4]);
+  });
+}
+
+/** Each leaves the content of a file under another name. */
+const rotations: Record<string, (path: string) => void> = {
+  "a rename": (path) => Deno.renameSync(path, `${path}.1`),
+  "copytruncate": (path) => Deno.copyFileSync(path, `${path}.1`),
+  "gzip": (path) => {
+    Deno.writeFileSync(`${path}.1.gz`, gzipSync(Deno.readFileSync(path)));
+    Deno.removeSync(path);
+  },
+};
+
+for (const [way, rotate] of Object.entries(rotations)) {
+  Deno.test(`after ${way}, a log goes on, and a second export is refused`, async () => {
+    using folder = new Nights().write("in.ndjson", rows(1));
+    const next = (text: string) => {
+      for (const name of ["in.ndjson.1", "in.ndjson.1.gz"]) {
+        rmSync(`${folder.path}/${name}`, { force: true });
+      }
+      rotate(`${folder.path}/in.ndjson`);
+      folder.write("in.ndjson", text);
+    };
+    folder.pipeline({ read: file("in.ndjson"), out: file("out.jsonl") });
+    await folder.ends(0);
+    for (const id of [2, 4]) {
+      folder.write("in.ndjson", rows(id), true);
+      next(rows(id + 1));
+      await folder.ends(0);
+    }
+    assertEquals(folder.ids(), [1, 2, 3, 4, 5]);
+    next(rows(6, 5));
+    assertMatch(await folder.ends(78), /was written again/);
+    assertEquals(folder.ids(), [1, 2, 3, 4, 5]);
   });
 }
 

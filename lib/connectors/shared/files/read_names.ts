@@ -28,14 +28,14 @@ export async function requireNewNames(
   { memory }: Pick<StageContext, "memory">,
   sink: AppendingSink,
   files: readonly NamedVersion[],
-  wasRead: (earlier: string, version: string) => boolean,
+  wasRead: (earlier: string, version: string) => boolean | Promise<boolean>,
 ): Promise<void> {
   const stored = await memory?.load(noteName) ?? "[]";
   const versions = new Map<string, string>(JSON.parse(stored));
   for (const { name, version } of files) {
     const key = digest([name]).slice(0, 14), earlier = versions.get(key);
     if (earlier === version) continue;
-    if (earlier && !sink.isEmpty && wasRead(earlier, version)) {
+    if (earlier && !sink.isEmpty && await wasRead(earlier, version)) {
       throw secondReadRefusal(name, sink);
     }
     versions.delete(key);
