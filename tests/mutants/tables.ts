@@ -228,6 +228,20 @@ export const tableMutants: readonly Mutant[] = [
     "false ?",
   ),
   mutant(
+    "a narrow column makes dead letters of a query's changes",
+    changes,
+    "connectors/shared/sql/query/options.ts",
+    'sendsUpdates ? "changes" : "rows"',
+    '"rows"',
+  ),
+  mutant(
+    "a narrow column of ClickHouse makes dead letters of changes",
+    clickHouse,
+    "connectors/clickhouse/sink.ts",
+    "if (replaces && await",
+    "if (false && await",
+  ),
+  mutant(
     "a new column makes dead letters",
     changes,
     "connectors/shared/sink/unknown_fields.ts",
@@ -273,8 +287,8 @@ export const tableMutants: readonly Mutant[] = [
     "a query adds a row for each change",
     rows,
     "connectors/shared/sql/query/options.ts",
-    "{ sendsUpdates: true }",
-    "{}",
+    "...sendsUpdates && { sendsUpdates },",
+    "",
   ),
   mutant(
     "earlier rows lack the new column of a query",

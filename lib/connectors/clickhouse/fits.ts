@@ -1,9 +1,10 @@
 /** Decides what happens to each field of a row: it is sent, changed, counted or refused. */
 import { textIn } from "../../../proto/text_cache.ts";
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { quote } from "../../base/errors.ts";
 import { fieldJson } from "../../core/records/field.ts";
 import type { JsonSource } from "../../core/records/json/json_scan.ts";
 import { unknownFieldRefusal } from "../shared/sink/unknown_fields.ts";
+import { valueRefusal } from "../shared/sql/narrow_columns.ts";
 import { rounded } from "../shared/sink/value_warnings.ts";
 import {
   type ClickHouseOptions,
@@ -65,9 +66,9 @@ export class Fits {
   requireNullable(column: string, found = "null"): void {
     const type = this.#notNullable.get(column);
     if (type === undefined) return;
-    throw new ConveyorError(
-      Code.InvalidArgument,
+    throw valueRefusal(
       `The ${type} column "${column}" needs a value, found ${found}: make the column Nullable, or give it a default`,
+      true,
     );
   }
 
@@ -103,9 +104,9 @@ export class Fits {
         return false;
       }
       const found = quote(textIn(json.bytes, start, end).replace(/^"|"$/g, ""));
-      throw new ConveyorError(
-        Code.InvalidArgument,
+      throw valueRefusal(
         `The value for the ${type} column "${name}" ${rule}, found ${found}: convert the value, or change the column's type`,
+        true,
       );
     };
   }

@@ -27,6 +27,7 @@ import {
   failureAt,
   writeEncoded,
 } from "../shared/sink/write_encoded.ts";
+import { refusedChange } from "../shared/sql/narrow_columns.ts";
 import type { TargetKeys } from "../shared/contract/target_keys.ts";
 import {
   type ClickHouseOptions,
@@ -193,19 +194,24 @@ class Inserts {
     );
   }
 
-  /** Throws if the batch must wait for a column. */
+  /** Throws if the batch must wait for a column, or for a wider one. */
   async #requireColumns(
     batch: BatchView,
     refusals: readonly Failure[],
     replaces: boolean,
   ): Promise<void> {
     const hasKey = replaces || this.#table.engine.includes("Replacing");
-    if (!hasKey || this.#options.unknown_fields === "dead_letter") return;
     const errors = refusals.map(({ from, error }) => [from, error] as const);
-    const lack = await lackedColumn(batch, errors, this.#stage);
-    if (!lack) return;
+    let reason = hasKey && this.#options.unknown_fields !== "dead_letter"
+      ? await lackedColumn(batch, errors, this.#stage)
+      : undefined;
+    if (replaces && await this.#stage.feeders?.() === "changes") {
+      reason ??= refusals.map(({ error }) => refusedChange(error!))
+        .find(Boolean);
+    }
+    if (!reason) return;
     this.#describedMs = -Infinity;
-    throw lack;
+    throw reason;
   }
 
   async #lookBehind(): Promise<Behind> {

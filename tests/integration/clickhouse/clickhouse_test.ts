@@ -98,6 +98,27 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     assertEquals(await sink.write(records), ["ok", "ok"]);
   });
 
+  await step(
+    "a change waits for a wider column of a replacing table",
+    async () => {
+      await sql(
+        "CREATE TABLE narrow (id Int8, n Int8) ENGINE ReplacingMergeTree ORDER BY id",
+      );
+      const feeders = () => Promise.resolve("changes" as const);
+      await using sink = await openSink(driver, options("narrow"), {
+        ...stageOf(),
+        feeders,
+      });
+      const records = ['{"id":1,"n":300}', '{"id":1,"n":25}'];
+      const error = await sink.write(records).catch((error) => error);
+      assertMatch(`${error}`, /Later changes wait/);
+      assertEquals(await sql("SELECT count() FROM narrow"), "0");
+      await sql("ALTER TABLE narrow MODIFY COLUMN n Int32");
+      assertEquals(await sink.write(records), ["ok", "ok"]);
+      assertEquals(await sql("SELECT n FROM narrow FINAL"), "25");
+    },
+  );
+
   await step("sink says by which parts its table replaces rows", async () => {
     const byN = "ReplacingMergeTree ORDER BY n", plain = "MergeTree ORDER BY n";
     const viewInto = (target: string) =>

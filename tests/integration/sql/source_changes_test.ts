@@ -239,3 +239,24 @@ Deno.test("a run waits for the column of a query or a header", async () => {
     assertEquals(await report.rows("select * from t"), ["1 10 gift"]);
   }
 });
+
+Deno.test("a query's row that its column refuses leaves no dead letter with old values", async () => {
+  await using shop = await startSqlite();
+  await using report = await startSqlite();
+  using folder = new OnceFolder();
+  await shop.run(`create table orders (id int primary key, total int, at int);
+    insert into orders values (1, null, 1)`);
+  await report.run(
+    "create table t (id int primary key, total int not null, at int)",
+  );
+  const query = { query: "select * from orders", cursor: "at", key: ["id"] };
+  const sink = { ...report.options, table: "t", on_conflict: "update" };
+  folder.pipeline({
+    read: { connector: { sqlite: { ...shop.options, ...query } } },
+    out: { connector: { sqlite: sink } },
+  });
+  await folder.once("--data-dir state --wait 1s", 78);
+  await shop.run("update orders set total = 25, at = 2");
+  await folder.once("--data-dir state");
+  assertEquals(await report.rows("select * from t"), ["1 25 2"]);
+});

@@ -100,7 +100,7 @@ export interface Uses {
 
 interface SourceFacts {
   readonly reads?: ReadLocation;
-  /** What it reads of a database. */
+  /** What it reads of a database. A query that sends each changed row again reads changes. */
   readonly readsDatabase?: "rows" | "changes";
   /** Set if it goes on from a cursor. */
   readonly input?: Input | undefined;

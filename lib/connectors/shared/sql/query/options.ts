@@ -223,11 +223,12 @@ export function queryFacts(
   }
   const sendsRowsAgain = (cursor ?? every ?? cron) !== undefined;
   const describes = cursor ? undefined : "result";
+  const sendsUpdates = !!cursor && !key?.includes(cursor);
   return {
     gives: "data",
-    readsDatabase: "rows",
+    readsDatabase: sendsUpdates ? "changes" : "rows",
     sendsRowsAgain,
-    ...cursor && !key?.includes(cursor) && { sendsUpdates: true },
+    ...sendsUpdates && { sendsUpdates },
     isScheduled: sendsRowsAgain,
     readsLatest: true,
     describes,
