@@ -9,7 +9,11 @@ import {
   type Removal,
   removalOfType,
 } from "../../../core/records/removal_marks.ts";
-import { isTombstone, requireValue } from "../../../core/records/tombstone.ts";
+import {
+  isTombstone,
+  requireValue,
+  tombstoneName,
+} from "../../../core/records/tombstone.ts";
 
 type Fields = readonly (RecordField | undefined)[];
 
@@ -22,6 +26,10 @@ const removals = new Map<unknown, string>([
 ]);
 /** The parts of a record that have all of a change, or its operation. */
 const wholeChanges = ["json", "text", "type"].map(fieldNamed);
+/** A replay of the delete could remove a newer row. */
+const deleteStep =
+  "Delete the row there, unless the source has its key again. " +
+  `For later deletes, set tombstones: delete, and let the function return { ...record, text: "", metadata: { "${tombstoneName}": "true" } }`;
 
 /** True if the columns take the new row of a change, and nothing that would show a delete. */
 export function hidesDeletes(fields: Fields): boolean {
@@ -65,18 +73,25 @@ export function reshapedRemoval(
     : removal;
 }
 
-/** Throws unless one of the `written` values names the operation, as in a table that keeps a history. */
+/**
+ * Throws unless one of the `written` values names the operation, as in a table that keeps a history. `canDelete` is
+ * true if the sink could take tombstones.
+ */
 export function requireShown(
   removal: Removal,
   written: readonly unknown[],
   table: string,
+  canDelete = false,
 ): void {
   const operation = new RegExp(`[."]${removal}\\\\?"`, "i");
   if (operation.test(JSON.stringify(written))) return;
+  const step = canDelete && removal === "delete"
+    ? deleteStep
+    : "Let the function drop it";
   throw new ConveyorError(
     Code.InvalidArgument,
     `The record is a ${removal}, and the sink would write it into ${table} like any other. ` +
-      "Let the function drop it. To mark the row instead, let the function return another recordType",
+      `${step}. To mark the row instead, let the function return another recordType`,
   );
 }
 

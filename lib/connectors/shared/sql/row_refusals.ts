@@ -135,7 +135,7 @@ export function textRefusal({ name, type }: Column): Error {
 export function refuseReshaped(
   batch: BatchView,
   i: number,
-  { name, columns, unknownFields }: Table,
+  { name, columns, unknownFields, onConflict }: Table,
 ): void {
   const removal = reshapedRemoval(batch, i);
   if (!removal) return;
@@ -144,7 +144,7 @@ export function refuseReshaped(
     field ? field(batch, i) : payload()[name]
   );
   if (unknownFields === "add") written.push(payload());
-  requireShown(removal, written, name);
+  requireShown(removal, written, name, onConflict === "update");
 }
 
 function refusal(message: string): Error {
