@@ -11,60 +11,53 @@ import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { Database } from "../replace/databases.ts";
-import { Shop, type SourceKind } from "./shop.ts";
+import { Model } from "./model.ts";
+import { type Row, Shop } from "./shop.ts";
+import { type Setting, User } from "./user.ts";
 
 const nights = 5;
 const changesMax = 7;
 const killShare = 0.25;
-/** Runs after the last night. Each can ask for one more step. */
-const lastRunsMax = 20;
+/** The share of the kills after which the table loses its rows. */
+const lossShare = 0.3;
+/** Steps of one story. A temporary failure is no step, because a busy machine causes many. */
+const stepsMax = 60;
 /** The exit code that advises another run. */
 const temporaryFailure = 69;
 const once = "once p.yaml --data-dir state --wait 2s";
 
 export class Story implements AsyncDisposable {
   readonly diary: string[] = [];
-  readonly steps: string[] = [];
   readonly #folder = new OnceFolder();
+  readonly #setting: Setting;
   readonly #random: Random;
   readonly #shop: Shop;
-  readonly #target: Database;
-  /** The columns that the user has added to the table. */
-  readonly #added = new Set<string>();
-  #dropsDeletes = false;
+  readonly #user: User;
+  readonly #model: Model;
+  /** The highest `changed` that the model has got. */
+  #lastChange = -1;
 
-  constructor(
-    seed: number,
-    kind: SourceKind,
-    source: Database,
-    target: Database,
-  ) {
-    this.#random = seededRandom(seed);
-    this.#shop = new Shop(source, kind, this.#random);
-    this.#target = target;
+  constructor(seed: number, source: Database, setting: Setting) {
+    const { kind, appends } = this.#setting = setting;
+    const random = this.#random = seededRandom(seed);
+    this.#shop = new Shop(source, random, kind !== "changes" && !appends);
+    const exportsAll = kind === "exports" && (!appends || random() < 0.5);
+    this.#user = new User(setting, this.#shop, this.#folder, exportsAll);
+    this.#model = new Model(appends);
+  }
+
+  get steps(): string[] {
+    return this.#user.steps;
   }
 
   async play(): Promise<void> {
     await this.#shop.create();
-    await this.#target.run("drop table if exists report");
-    await this.#target.run(
-      "create table report (id int primary key, total int, changed int)",
-    );
-    this.#writePipeline();
+    await this.#user.begin();
     for (let night = 0; night <= nights; night++) {
-      const changes = night === 0
-        ? 0
-        : 1 + Math.floor(this.#random() * changesMax);
-      for (let n = 0; n < changes; n++) {
-        this.diary.push(await this.#shop.change());
-      }
-      if (this.#shop.kind === "exports") await this.#export();
-      const isKilled = this.#random() < killShare && night > 0;
-      await (isKilled ? this.#kill() : this.#run());
+      await this.#passDay(night === 0 ? 0 : this.#random() * changesMax);
+      await this.#passNight(night === 0);
     }
-    for (let runs = 0; !await this.#run(); runs++) {
-      if (runs === lastRunsMax) fail("The steps lead to no end");
-    }
+    await this.#finish();
     await this.#compare();
   }
 
@@ -79,44 +72,68 @@ export class Story implements AsyncDisposable {
     });
   }
 
-  #writePipeline(): void {
-    const { kind, db } = this.#shop;
-    const sources = {
-      changes: {
-        postgres: { ...db.options, tables: ["orders"], existing_rows: true },
-      },
-      query: {
-        postgres: {
-          ...db.options,
-          query: "table orders",
-          cursor: "changed",
-          key: ["id"],
-        },
-      },
-      exports: { file: { path: "orders.csv" } },
-    };
-    const drop = this.#dropsDeletes ? "!json.after ? null : " : "";
-    const row = {
-      function: `export default ({ json }) => ${drop}({ json: json.after })`,
-    };
-    const { connector, options } = this.#target;
-    this.#folder.pipeline({
-      read: { connector: sources[kind] },
-      ...kind === "changes" && { row },
-      save: {
-        connector: {
-          [connector]: { ...options, table: "report", on_conflict: "update" },
-        },
-      },
-    });
+  async #passDay(changes: number): Promise<void> {
+    const { kind, appends } = this.#setting;
+    const keepsAll = kind === "changes" && appends;
+    if (keepsAll) this.#model.require(await this.#changedRows());
+    for (let n = 0; n < changes; n++) {
+      const statement = await this.#shop.change();
+      this.diary.push(statement);
+      if (kind === "query" && statement.startsWith("alter")) {
+        this.#model.mayRepeat = true;
+      }
+      if (keepsAll) this.#model.require(await this.#changedRows());
+    }
+    if (kind === "changes") return;
+    const hasAll = this.#user.exportsAll || kind === "query";
+    const rows = await (hasAll ? this.#shop.rows() : this.#changedRows());
+    if (hasAll) this.#model.offer(rows);
+    else this.#model.require(rows);
+    if (kind === "exports") this.#export(rows);
   }
 
-  /** An export overwrites the last one, or takes its place by a rename. */
-  async #export(): Promise<void> {
-    const name = this.#random() < 0.5 ? "orders.csv" : "new.tmp";
-    const { path } = this.#folder.write(name, await this.#shop.csv());
-    Deno.renameSync(`${path}/${name}`, `${path}/orders.csv`);
-    this.diary.push(`export to ${name}`);
+  async #passNight(isFirst: boolean): Promise<void> {
+    const { kind, appends } = this.#setting;
+    // Only a finished run has fixed where the changes begin.
+    if (isFirst && kind === "changes") return await this.#finish();
+    const hasNewRows = kind === "exports" && !this.#user.exportsAll;
+    const isKilled = this.#random() < killShare;
+    const isLost = isKilled && this.#random() < lossShare;
+    if (isKilled) await this.#kill();
+    if (isLost && kind !== "changes" && !hasNewRows) await this.#emptyTable();
+    // The next export overwrites these rows. And it has newer values than a dead letter, which only the user knows.
+    if (hasNewRows || kind === "exports" && !appends) await this.#finish();
+    else if (!isKilled && await this.#run() && kind === "query") {
+      this.#model.require(await this.#shop.rows());
+    }
+  }
+
+  async #changedRows(): Promise<Row[]> {
+    const rows = (await this.#shop.rows())
+      .filter(({ changed }) => Number(changed) > this.#lastChange);
+    const changes = rows.map(({ changed }) => Number(changed));
+    this.#lastChange = Math.max(this.#lastChange, ...changes);
+    return rows;
+  }
+
+  /** An export overwrites the last one, or takes its place by a rename. The last one can stay under another name. */
+  #export(rows: readonly Row[]): void {
+    const folder = this.#folder;
+    const name = this.#shop.oneOf(["orders.csv", "new.tmp"])!;
+    const move = (from: string, to: string) =>
+      Deno.renameSync(`${folder.path}/${from}`, `${folder.path}/${to}`);
+    const keepsLast = this.#random() < 0.3 &&
+      folder.names().includes("orders.csv");
+    if (keepsLast) move("orders.csv", "orders.csv.old");
+    folder.write(name, this.#shop.csv(rows));
+    move(name, "orders.csv");
+    this.diary.push(`export to ${name}${keepsLast ? ", after a rename" : ""}`);
+  }
+
+  async #finish(): Promise<void> {
+    while (!await this.#run()) {
+      if (this.steps.length > stepsMax) fail("The steps lead to no end");
+    }
   }
 
   /** True if the run has left nothing to do. */
@@ -126,32 +143,26 @@ export class Story implements AsyncDisposable {
     if (code === temporaryFailure || await this.#takeStep(printed)) {
       return false;
     }
-    const replay = /^To replay them.*?: conveyor (.*)/m.exec(printed)?.[1] ??
+    const line = /lacks the earlier.*conveyor (offsets .*--data-dir state)/
+      .exec(printed)?.[1] ??
+      /^To replay them.*?: conveyor (.*)/m.exec(printed)?.[1] ??
       fail(`The user finds no new step in:\n${printed}`);
-    this.steps.push("replay");
-    const ended = await this.#command(replay);
+    this.steps.push(line.startsWith("offsets") ? "reset" : "replay");
+    const ended = await this.#command(line);
     if (ended.code !== 0) await this.#takeStep(ended.printed);
     return false;
   }
 
-  /** False if the text has no step that the user has not taken. */
   async #takeStep(printed: string): Promise<boolean> {
-    const column = printed.matchAll(
-      /The field "(\w+)" has no column.*Add the column/g,
-    )
-      .map(([, name]) => name!).find((name) => !this.#added.has(name));
-    if (column) {
-      this.#added.add(column);
-      this.steps.push(`add ${column}`);
-      await this.#target.run(`alter table report add ${column} text`);
-      return true;
+    if (!await this.#user.takeStep(printed)) return false;
+    const step = this.steps.at(-1)!;
+    this.diary.push(`step: ${step}`);
+    if (step.endsWith("deletes")) {
+      const { code } = await this.#command(
+        "letters discard --pipeline p --search delete --data-dir state --yes",
+      );
+      assertEquals(code, 0);
     }
-    if (this.#dropsDeletes || !printed.includes("Let the function drop it")) {
-      return false;
-    }
-    this.#dropsDeletes = true;
-    this.steps.push("drop deletes");
-    this.#writePipeline();
     return true;
   }
 
@@ -162,32 +173,42 @@ export class Story implements AsyncDisposable {
       { cwd: this.#folder.path },
     );
     this.diary.push(`${line}: exit ${code}`, ...code === 0 ? [] : [stderr]);
+    // A run that fails can have written rows after its last cursor.
+    if (code === temporaryFailure) this.#model.mayRepeat = true;
     return { code, printed: stdout + stderr };
   }
 
   /** Kills a run as soon as the table changes, which is usually before its cursor is stored. The user reads nothing of it. */
   async #kill(): Promise<void> {
     const content = async () =>
-      `${await this.#target.rows("select * from report order by id")}`;
+      `${await this.#setting.target.rows("select * from report order by id")}`;
     const before = await content();
     await using run = this.#folder.start(once);
     const ended = run.ended().then(() => true);
-    while (!await inTime(20, ended) && await content() === before);
+    while (!await inTime(50, ended) && await content() === before);
+    this.#model.mayRepeat = true;
     this.diary.push("kill");
     this.steps.push("kill");
   }
 
+  async #emptyTable(): Promise<void> {
+    await this.#setting.target.run("delete from report");
+    this.#model.lose();
+    this.diary.push("the table is emptied");
+  }
+
   /** A column that the table lacks counts as NULL. */
   async #compare(): Promise<void> {
-    const { db, columns, mayStay } = this.#shop;
-    const own = columns.map((name) => this.#added.has(name) ? name : "null");
-    const query = (table: string, more: readonly string[]) =>
-      `select ${["id", "total", "changed", ...more]} from ${table} order by id`;
-    const model = await db.rows(query("orders", columns));
-    const idOf = (row: string) => row.split(" ")[0]!;
-    const ids = model.map(idOf);
-    const stored = (await this.#target.rows(query("report", own)))
-      .filter((row) => ids.includes(idOf(row)) || !mayStay.has(idOf(row)));
-    assertEquals(stored, model);
+    const { kind, appends, target } = this.#setting;
+    const { added, options, exportsAll } = this.#user;
+    const { names, columns } = this.#shop;
+    if (options.replace) this.#model.forget();
+    if (!appends || kind === "query" || exportsAll) {
+      this.#model.require(await this.#shop.rows());
+    }
+    const own = names.map((name) =>
+      columns.includes(name) && !added.includes(name) ? "null" : name
+    );
+    this.#model.compare(await target.rows(`select ${own} from report`), names);
   }
 }

@@ -1,0 +1,60 @@
+/**
+ * What the user's table must have in the end.
+ *
+ *   source        a table with a key                           a table that appends
+ *   changes       the rows of the source                       each version of each row
+ *   query, file   also the last version of a deleted row       each version that a run has seen
+ *
+ * A query and a file do not show a delete. A table with `replace` has the last export. A kill excuses a repeat.
+ * So does a migration behind a query, because each row of its overlap then looks changed.
+ */
+import { assertEquals } from "@std/assert";
+import type { Row } from "./shop.ts";
+
+export class Model {
+  mayRepeat = false;
+  /** The versions that a run can have seen, and those that a run has seen for certain. */
+  #possible: Row[] = [];
+  #certain: Row[] = [];
+
+  constructor(private readonly appends: boolean) {}
+
+  offer(rows: readonly Row[]): void {
+    this.#possible.push(...rows);
+  }
+
+  /** Takes rows that the table must get. With a key, they replace all that it had for certain. */
+  require(rows: readonly Row[]): void {
+    this.offer(rows);
+    this.#certain = [...this.appends ? this.#certain : [], ...rows];
+  }
+
+  /** The table has lost its rows. A replay can still bring an earlier version. */
+  lose(): void {
+    this.#certain = [];
+  }
+
+  /** The table has replaced its rows. */
+  forget(): void {
+    this.#possible = [];
+    this.#certain = [];
+  }
+
+  /** Each stored row has the values of the columns `names`, with spaces between them. */
+  compare(stored: readonly string[], names: readonly string[]): void {
+    const textOf = (row: Row) =>
+      names.map((name) => `${row[name] ?? null}`).join(" ");
+    const certain = new Set(this.#certain.map(textOf));
+    const possible = new Set(this.#possible.map(textOf));
+    const repeats = stored.filter((row, at) => stored.indexOf(row) < at);
+    assertEquals(
+      {
+        lacking: [...certain].filter((row) => !stored.includes(row)),
+        wrong: stored.filter((row) => !possible.has(row)),
+        repeated: this.mayRepeat ? [] : repeats,
+      },
+      { lacking: [], wrong: [], repeated: [] },
+      `In the columns ${names}`,
+    );
+  }
+}
