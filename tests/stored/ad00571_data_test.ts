@@ -67,6 +67,28 @@ Deno.test("a data directory of release ad00571", (t) =>
     });
 
     await t.step(
+      "goes on with new cells after the edit for types",
+      async () => {
+        const { stdout } = await conveyor(
+          { cwd },
+          `outdated --router ${router.url}`,
+        );
+        assertMatch(stdout, /cells +read +always.*types: auto/);
+        writeFileSync(`${cwd}/cells2.csv`, "id,a,b\n5,z,z\n");
+        const stored = await said(router, "get", "cells");
+        await router.apply(
+          stored.replace(/( *)path: .*cells\*.*\n/, "$&$1types: auto\n"),
+        );
+        await untilEqual(
+          router,
+          () => query(cwd, "select id from cells order by id").flat(),
+          [1, 2, 3, 4, 5],
+        );
+        await said(router, "outdated");
+      },
+    );
+
+    await t.step(
       "runs a placed stage, and a sink for dead letters",
       () => assertPlaced(router),
     );
