@@ -21,11 +21,17 @@ import {
   referencePattern,
 } from "./connector_schema.ts";
 import { pipelineType } from "../../../pipelines/files/pipeline_file.ts";
+import { withoutRepeats } from "./short_schema.ts";
 
 const addressType = schema.lookupType("conveyor.router.ServiceAddress");
 
 export function printSchema({ say }: Call): void {
-  say(JSON.stringify(pipelineSchema(), null, 2));
+  say(schemaText());
+}
+
+/** One line, because only editors read it, and it lies in the users' repositories. */
+export function schemaText(): string {
+  return JSON.stringify(withoutRepeats(pipelineSchema()));
 }
 
 /** The schemas of messages, by name. */

@@ -7,14 +7,17 @@ import {
   pipelineType,
   readPipelines,
 } from "../../../../../lib/pipelines/files/pipeline_file.ts";
-import { pipelineSchema } from "../../../../../lib/cli/commands/pipeline_file/pipeline_schema.ts";
+import {
+  pipelineSchema,
+  schemaText,
+} from "../../../../../lib/cli/commands/pipeline_file/pipeline_schema.ts";
 import { render } from "../../../../../lib/cli/render.ts";
 import { writeForm } from "../../../../../clients/forms/write_form.ts";
 import { ConveyorError } from "../../../../../lib/base/errors.ts";
 import { pages } from "../../../../fixtures/manual/connector_tables.ts";
 
 const validate = new Ajv({ strict: true, allowUnionTypes: true }).compile(
-  JSON.parse(JSON.stringify(pipelineSchema())),
+  JSON.parse(schemaText()),
 );
 
 function assertAccepted(text: string): void {
@@ -39,6 +42,18 @@ const examples = [read("README.md"), ...pages.values()]
 Deno.test("the schema accepts each pipeline of the manual and the README", () => {
   assert(examples.length >= 19, `only ${examples.length} were found`);
   examples.forEach(assertAccepted);
+});
+
+Deno.test("the printed schema is one short line, and has all that the long one has", () => {
+  const text = schemaText();
+  assert(text.length < 200_000 && !text.includes("\n"), `${text.length}`);
+  const { definitions } = JSON.parse(text);
+  const isPart = (name = "") => /^(#\/definitions\/)?part\d+$/.test(name);
+  const long = JSON.stringify(JSON.parse(text), (name, value) => {
+    if (isPart(name)) return undefined;
+    return isPart(value?.$ref) ? definitions[value.$ref.split("/")[2]] : value;
+  });
+  assertEquals(long, JSON.stringify(pipelineSchema()));
 });
 
 Deno.test("the schema refuses each misspelt option of these pipelines", () => {
