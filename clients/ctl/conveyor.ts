@@ -40,6 +40,11 @@ const servers: readonly Server[] = [
     async () => (await load("./commands/serve/serve")).routerCommand,
   ),
   serverOf(
+    "dev",
+    "run a router and the programs of a Procfile, and restart what is edited",
+    async () => (await load("./commands/dev/dev")).devCommand,
+  ),
+  serverOf(
     "sidecar",
     "run stages beside the services of a pod",
     async () => (await load("./process/sidecar_command")).sidecarCommand,

@@ -27,6 +27,7 @@ export const helpGroups: HelpGroups = {
   "Repair after a failure": ["problems", "letters", "gaps", "offsets"],
   "Look after a mirror": ["verify", "recopy", "cutover"],
   "Write and run services": [
+    "dev",
     "services",
     "checkpoints",
     "proto",

@@ -44,6 +44,7 @@ export const parts = {
   "./commands/copy/copy_command": () =>
     import("./commands/copy/copy_command.ts"),
   "./commands/copy/copy_job": () => import("./commands/copy/copy_job.ts"),
+  "./commands/dev/dev": () => import("./commands/dev/dev.ts"),
   "../pipelines/files/files": () => import("../pipelines/files/files.ts"),
   "./commands/init/init": () => import("./commands/init/init.ts"),
   "./commands/dead_letters/letters": () =>

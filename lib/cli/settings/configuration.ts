@@ -30,6 +30,11 @@ export class Configuration {
     return new Configuration(this.#settings, [this.#values, values]);
   }
 
+  /** A copy that also knows `settings`. Those that are new to it are not set. */
+  withSettings(settings: readonly Setting[]): Configuration {
+    return new Configuration([...this.#settings, ...settings], [this.#values]);
+  }
+
   /** A text, or undefined if not set. */
   text(key: string): string | undefined {
     return this.#value(key, "text", "choice", "file") as string | undefined;

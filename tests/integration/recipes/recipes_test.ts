@@ -12,6 +12,7 @@ import {
   type RecipeChecks,
   sectionsOf,
 } from "../../fixtures/manual/recipe.ts";
+import { withPrefix } from "../../fixtures/package/npm_prefix.ts";
 import { packInto } from "../../fixtures/package/tarballs.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
@@ -32,6 +33,7 @@ import { checks as parquet } from "./checks/parquet.ts";
 import { checks as query } from "./checks/query.ts";
 import { checks as repair } from "./checks/repair.ts";
 import { checks as repeats } from "./checks/repeats.ts";
+import { checks as services } from "./checks/services.ts";
 import { checks as telemetry } from "./checks/telemetry.ts";
 import { checks as trial } from "./checks/trial.ts";
 import { checks as windows } from "./checks/windows.ts";
@@ -56,6 +58,7 @@ const checks: RecipeChecks = {
   ...query,
   ...repair,
   ...repeats,
+  ...services,
   ...telemetry,
   ...trial,
   ...windows,
@@ -99,27 +102,6 @@ for (const heading of chosen.length > 0 ? chosen : sections.keys()) {
         await check(recipe);
       }),
   );
-}
-
-/** The variables with which npm installs into a folder that lasts until all tests have ended. */
-async function withPrefix(): Promise<Record<string, string>> {
-  const prefix = Deno.makeTempDirSync();
-  addEventListener(
-    "unload",
-    () => Deno.removeSync(prefix, { recursive: true }),
-  );
-  const [registry, cache] = (await developer.output(
-    "npm config get registry; npm config get cache",
-  )).split("\n");
-  return {
-    PATH: `${prefix}/bin:${Deno.env.get("PATH")}`,
-    NO_COLOR: "1",
-    NPM_CONFIG_PREFIX: prefix,
-    NPM_CONFIG_REGISTRY: registry!,
-    NPM_CONFIG_CACHE: cache!,
-    NPM_CONFIG_PREFER_OFFLINE: "true",
-    NPM_CONFIG_AUDIT: "false",
-  };
 }
 
 /** Installs the command without the README, and returns the variables that a shell needs for it. */

@@ -3,10 +3,13 @@ import { subcommandHelp } from "../../../lib/cli/arguments/help_text.ts";
 import { commands } from "../../../lib/cli/commands.ts";
 import { helpGroups } from "../../../lib/cli/help_groups.ts";
 
-/** The program `conveyor` adds three commands to those of `ctl`. */
+/** The program `conveyor` adds four commands to those of `ctl`. */
 const all = [
   ...commands,
-  ...["serve", "sidecar", "completion"].map((name) => ({ name, help: "" })),
+  ...["serve", "dev", "sidecar", "completion"].map((name) => ({
+    name,
+    help: "",
+  })),
 ];
 
 Deno.test("each command is in one group of the help", () => {

@@ -11,7 +11,7 @@ import { systemReasonOf } from "../../../base/platform.ts";
 import type { Call } from "../../command.ts";
 import { pathWord } from "../once/next_steps.ts";
 import { tableOf } from "../../output.ts";
-import { pipelineSchema } from "../pipeline_file/pipeline_schema.ts";
+import { schemaText } from "../pipeline_file/pipeline_schema.ts";
 import { requirePermissions } from "../../../pipelines/files/require_permissions.ts";
 import { functionTypes, type Template, templates } from "./templates.ts";
 
@@ -43,8 +43,12 @@ export function init(
 
 function filesOf({ files }: Template): Map<string, string> {
   const all = new Map(Object.entries(files));
+  // Such a project gets its types from the package.
+  const hasPackages = all.has("package.json");
   for (const [path, text] of Object.entries(files)) {
-    if (path.endsWith(".ts")) all.set("conveyor.d.ts", functionTypes);
+    if (path.endsWith(".ts") && !hasPackages) {
+      all.set("conveyor.d.ts", functionTypes);
+    }
     if (!/(?<!\.test)\.yaml$/.test(path)) continue;
     const up = "../".repeat(path.split("/").length - 1) || "./";
     all.set(
@@ -52,10 +56,10 @@ function filesOf({ files }: Template): Map<string, string> {
       `# yaml-language-server: $schema=${up}${schemaName}\n${text}`,
     );
   }
-  return all.set(schemaName, `${JSON.stringify(pipelineSchema(), null, 2)}\n`);
+  return all.set(schemaName, `${schemaText()}\n`);
 }
 
-/** Writes nothing if a file exists with another content. Returns the paths of the new files. */
+/** Writes nothing if a file exists with another content, but the schema may be that of another version. Returns the paths of the new files. */
 function writeNew(folder: string, files: Map<string, string>): string[] {
   const missing = new Map<string, string>(), taken: string[] = [];
   try {
@@ -63,6 +67,7 @@ function writeNew(folder: string, files: Map<string, string>): string[] {
       const path = join(folder, name);
       const found = lstatSync(path, { throwIfNoEntry: false });
       if (!found) missing.set(path, text);
+      else if (name === schemaName) continue;
       else if (!found.isFile() || readFileSync(path, "utf8") !== text) {
         taken.push(name);
       }

@@ -15,6 +15,32 @@ export const templates: readonly Template[] = [
     }
   },
   {
+    "name": "services",
+    "title": "Start a system of services",
+    "steps": "npm install ../conveyor/conveyor-client-0.3.0.tgz\nconveyor dev",
+    "files": {
+      "Procfile": "catalog: node catalog.ts\nprice: node price.ts\nmail: node mail.ts\nproducer: node producer.ts\n",
+      "catalog.ts": "import { type FunctionRecord, serveLookup } from \"@conveyor/client\";\nimport { registered } from \"./settings.ts\";\n\nconst prices = new Map([[\"tea\", 450], [\"mug\", 1200]]);\n\n/** A lookup adds what it finds to the record's metadata. */\nexport function find(record: FunctionRecord) {\n  const cents = prices.get(record.json.item);\n  return cents === undefined ? null : { unit_cents: `${cents}` };\n}\n\nexport const serve = () => serveLookup(find, registered(\"catalog\"));\nif (import.meta.main) await serve();\n",
+      "mail.ts": "import { type FunctionRecord, serveSink } from \"@conveyor/client\";\nimport { registered } from \"./settings.ts\";\n\nexport function receiptOf({ json }: FunctionRecord) {\n  return `Receipt: ${json.count} x ${json.item}, ${json.cents} cents`;\n}\n\n/** A sink returns when it has written the record. After a crash, it can get a record again. */\nfunction send(record: FunctionRecord) {\n  console.log(receiptOf(record));\n}\n\nexport const serve = () => serveSink(send, registered(\"mail\"));\nif (import.meta.main) await serve();\n",
+      "orders.yaml": "id: orders\nenabled: true\nstages:\n  - { id: shop, source: shop }\n  - { id: catalog, lookup: catalog }\n  - { id: price, transform: price }\n  - { id: mail, sink: mail }\nedges: [shop -> catalog -> price -> mail]\n",
+      "package.json": "{\n  \"private\": true,\n  \"type\": \"module\",\n  \"engines\": { \"node\": \">=26\" },\n  \"scripts\": { \"test\": \"node --test services.test.ts\" }\n}\n",
+      "price.ts": "import {\n  Code,\n  ConveyorError,\n  type FunctionRecord,\n  serveTransform,\n} from \"@conveyor/client\";\nimport { registered } from \"./settings.ts\";\n\n/** A transform returns the new record. */\nexport function addPrice(record: FunctionRecord) {\n  const { item, count } = record.json;\n  const cents = Number(record.metadata.unit_cents) * count;\n  if (!Number.isInteger(cents)) {\n    // This error makes a dead letter. After any other error, the record waits.\n    throw new ConveyorError(Code.InvalidArgument, `No price for ${item}`);\n  }\n  return { ...record, json: { ...record.json, cents } };\n}\n\nexport const serve = () => serveTransform(addPrice, registered(\"price\"));\nif (import.meta.main) await serve();\n",
+      "producer.ts": "import { readFileSync } from \"node:fs\";\nimport { setTimeout } from \"node:timers/promises\";\nimport { SourceClient } from \"@conveyor/client\";\nimport { routers } from \"./settings.ts\";\n\nconst access = routers[0].startsWith(\"https:\")\n  ? {\n    tls: { caFile: \"access/services/ca.pem\" },\n    bearerToken: readFileSync(\"access/producer.token\", \"utf8\").trim(),\n  }\n  : {};\nconst source = await SourceClient.connect(routers, \"shop\", access);\n\nwhile (true) {\n  const order = { id: crypto.randomUUID(), item: \"tea\", count: 2 };\n  try {\n    // A push returns when each sink has the order, or the order is a dead letter.\n    await source.push({ key: order.id, json: order });\n    console.log(`Order ${order.id} is settled`);\n  } catch (error) {\n    console.error(`Order ${order.id} was refused: ${error}`);\n  }\n  await setTimeout(2000);\n}\n",
+      "services.test.ts": "import assert from \"node:assert/strict\";\nimport { test } from \"node:test\";\nimport { Code, testRecord } from \"@conveyor/client\";\nimport { find } from \"./catalog.ts\";\nimport { receiptOf } from \"./mail.ts\";\nimport { addPrice } from \"./price.ts\";\n\n/** Calls the three functions as the pipeline does. */\nfunction receiptFor(json: object) {\n  const metadata = find(testRecord({ json })) ?? {};\n  const priced = addPrice(testRecord({ json, metadata }));\n  return receiptOf(testRecord({ json: priced.json }));\n}\n\ntest(\"an order gets a receipt with its price\", () => {\n  assert.equal(\n    receiptFor({ item: \"tea\", count: 2 }),\n    \"Receipt: 2 x tea, 900 cents\",\n  );\n});\n\ntest(\"an order for an unknown item becomes a dead letter\", () => {\n  assert.throws(() => receiptFor({ item: \"cake\", count: 1 }), {\n    code: Code.InvalidArgument,\n  });\n});\n",
+      "services.ts": "// All three services in one process, for a server.\nimport * as catalog from \"./catalog.ts\";\nimport * as mail from \"./mail.ts\";\nimport * as price from \"./price.ts\";\n\nawait Promise.all([catalog.serve(), price.serve(), mail.serve()]);\nconsole.log(\"The services are ready\");\n",
+      "settings.ts": "import { env } from \"node:process\";\n\n/** All routers, with commas between them. `conveyor dev` sets the variable. */\nexport const routers = (env.CONVEYOR_ROUTER ?? \"http://127.0.0.1:50051\")\n  .split(\",\");\n\n/** The address at which the routers reach this machine. */\nconst host = env.SERVICE_HOST ?? \"127.0.0.1\";\n\n/** The options of a service. With https routers, the kit takes its token and its certificate from ./access. */\nexport function registered(name: string) {\n  return {\n    address: `${host}:0`, // any free port\n    register: {\n      router: routers,\n      service: { name, serviceId: `${name}-${host}` },\n    },\n  };\n}\n"
+    }
+  },
+  {
+    "name": "webhook",
+    "title": "Receive webhooks",
+    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve hooks.yaml &\ncurl --retry 8 --retry-connrefused -d '{\"id\":1,\"type\":\"paid\"}' 127.0.0.1:8080",
+    "files": {
+      "hooks.test.yaml": "cases:\n  - name: stores an event unchanged\n    input:\n      - json: { id: 1, type: paid }\n    sinks:\n      store:\n        - json: { id: 1, type: paid }\n",
+      "hooks.yaml": "id: hooks\nenabled: true\nbuffer: disk\nstages:\n  - id: receive\n    connector: { http: { listen: \"127.0.0.1:8080\" } }\n  - id: store\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: events\n        create: true\n        key: [id]\n        on_conflict: nothing\nedges: [receive -> store]\n"
+    }
+  },
+  {
     "name": "nightly",
     "title": "Load a nightly CSV",
     "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor once load.yaml --data-dir state\nprintf 'id,status\\n007,paid\\n' > inbox/tuesday.csv\nconveyor once load.yaml --data-dir state",

@@ -13,7 +13,7 @@ import type { RouterServerOptions } from "../../../router/router_options.ts";
 import { withRouterAccess } from "./router_access.ts";
 import type { FilesOptions } from "./served_files.ts";
 
-interface ServeOptions extends FilesOptions {
+export interface ServeOptions extends FilesOptions {
   readonly router: RouterServerOptions;
 }
 

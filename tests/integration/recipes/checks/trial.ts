@@ -22,9 +22,9 @@ export const checks: RecipeChecks = {
     ]);
 
     if (!Deno.args.includes("long")) return;
-    // The types and the cases of all recipes. The case of "media" needs its service, so its own check runs it.
+    // The types and the cases of all recipes. "media" needs its service, and "services" its package, so their own checks run them.
     const names = templates.map(({ name }) => name).filter((name) =>
-      name !== "media"
+      name !== "media" && name !== "services"
     );
     for (const name of names) {
       init({ words: [name, `${recipe.folder}/all/${name}`], say: () => {} });

@@ -61,6 +61,14 @@ Deno.test("init adds a second recipe to a project, and each pipeline finds the s
   }
 });
 
+Deno.test("init keeps the schema of another version, and adds the recipe", () => {
+  using folder = new OnceFolder();
+  folder.write("conveyor.schema.json", "{}\n");
+  write("webhook", folder.path);
+  assert(folder.lines("hooks.yaml").includes("buffer: disk"));
+  assertEquals(folder.lines("conveyor.schema.json"), ["{}"]);
+});
+
 Deno.test("the help of init names each recipe and no flag for routers, though init accepts those", async () => {
   const { stdout } = await runInProcess("conveyor", ["init", "--help"], {});
   const lines = stdout.replace(/ +/g, " ").split("\n");
