@@ -5,8 +5,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { python } from "../../fixtures/servers/grpc_python.ts";
 import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
-import { Machines, machinesMissing } from "../../fixtures/net/machines.ts";
-import { scp } from "../../fixtures/net/manual_services.ts";
+import { Machines, machinesMissing, scp } from "../../fixtures/net/machines.ts";
 import { NumbersLoad, numbersPeer } from "../../fixtures/net/numbers_load.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";

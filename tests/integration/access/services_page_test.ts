@@ -8,12 +8,12 @@ import {
   denoRun,
   Machines,
   machinesMissing,
+  scp,
   startQuiet,
 } from "../../fixtures/net/machines.ts";
 import {
   installPython,
   mailSink,
-  scp,
   wetTransform,
 } from "../../fixtures/net/manual_services.ts";
 import { NumbersLoad, numbersPeer } from "../../fixtures/net/numbers_load.ts";

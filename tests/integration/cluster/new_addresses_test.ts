@@ -7,7 +7,7 @@ import { cp } from "node:fs/promises";
 import { SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { root } from "../../fixtures/manual/manual_blocks.ts";
+import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
 import { sectionsOf } from "../../fixtures/manual/recipe.ts";
 import { ctlProcess } from "../../fixtures/process/ctl.ts";
 import { ServerProcess } from "../../fixtures/process/server_process.ts";
@@ -20,11 +20,12 @@ import { until } from "../../fixtures/time/until.ts";
 const steps = sectionsOf(
   await Deno.readTextFile(`${root}docs/tasks/cluster.md`),
 )
-  .get("If all addresses have changed")!;
+  .get("If all addresses have changed")! +
+  await blockUnder("docs/reference/cluster.md", "New addresses");
 
 /** The flags of a command on the page, with the test's values in place of the examples. */
 function flagsOf(command: string, values: Record<string, string>): string[] {
-  const [, flags] = new RegExp(`^ +conveyor ${command} (.*)`, "m").exec(steps)!;
+  const [, flags] = new RegExp(`^ *conveyor ${command} (.*)`, "m").exec(steps)!;
   return flags!.split(" ").map((word) => values[word] ?? word);
 }
 

@@ -55,7 +55,9 @@ Deno.test("dev shows all logs, follows each edit, and stops all at Ctrl-C", asyn
   );
   await shows(job, /^a {4}\| first .* at http:\S+\n/m, /^long \| other/m);
   const [url] = /http:\S+/.exec(/first.*/.exec(job.output())![0])!;
-  await shell.output(`echo hello | conveyor push shop --router ${url} --timeout-ms 60000`);
+  await shell.output(
+    `echo hello | conveyor push shop --router ${url} --timeout-ms 60000`,
+  );
   await shows(job, /hello/);
 
   folder.write("a.sh", "printf broken; exit 3");

@@ -57,8 +57,8 @@ Deno.test("the pipeline with services works as written, and its source continues
   );
   assertEquals(stdout.trim().split("\n").sort(), [
     ...Array(4).fill("Accepted"),
-    ...Array(2).fill("on the wall: GOOD BYE"),
-    ...Array(2).fill("on the wall: HELLO"),
+    ...Array(2).fill("on the wall: good bye"),
+    ...Array(2).fill("on the wall: hello"),
     'pipeline "wall" created',
   ]);
 });
