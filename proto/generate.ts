@@ -27,6 +27,7 @@ const lineWidth = 80;
  */
 const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.common.ProducerTraits.unanswered",
+  ".conveyor.sidecar.StageCounts.failing",
   ".conveyor.sink.WriteOptions.acceptsNotTried",
   ".conveyor.router.CreatePipelineRequest.replaces",
   ".conveyor.checkpoint.ResetSourceOffsetResponse.warnings",

@@ -6,6 +6,7 @@ import { activitiesOf } from "../router/handlers/stage_status.ts";
 /** All pipelines that have had records or have a problem. */
 export function podActivity(
   flow: Pick<Flow, "countedPipelineIds" | "totals">,
+  nowMs?: number,
 ): Record<string, StageActivities> {
-  return activitiesOf(flow.countedPipelineIds, (id) => flow.totals(id));
+  return activitiesOf(flow.countedPipelineIds, (id) => flow.totals(id), nowMs);
 }

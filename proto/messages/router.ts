@@ -859,6 +859,28 @@ export interface PipelineStatus {
    * The runs of its sources that have a schedule. All routers have the same.
    */
   schedules?: SourceSchedule[] | undefined;
+  /** What its records do in the whole cluster. Only if the lag is requested. */
+  progress?: PipelineProgress | undefined;
+}
+
+/**
+ * The facts that decide whether a pipeline flows, is behind, waits or is idle.
+ */
+export interface PipelineProgress {
+  /**
+   * True if a record or a replay was settled in the last 10 s. A record in a
+   * buffer is not settled.
+   */
+  hasSettled: boolean;
+  /** True if a record is in flight, or waits in the buffer. */
+  hasRecords: boolean;
+  /**
+   * The age of the oldest record that waits: in flight, in the buffer, or at
+   * the server of a source.
+   */
+  oldestMs: number;
+  /** False if a router or sidecar has not answered. */
+  isComplete: boolean;
 }
 
 /** A router that does not run a stage. */
@@ -888,7 +910,10 @@ export interface SourceLag {
    * nothing could be measured.
    */
   unit: string;
-  /** Time since a measurement first saw the oldest part of the amount. */
+  /**
+   * Time since a buffer stored the oldest part of the amount, or else since a
+   * measurement first saw it.
+   */
   ageMs: bigint;
   /** Why the amount is unknown or incomplete, else empty. */
   error: string;

@@ -872,6 +872,37 @@ export interface StageCounts {
   latencies: number[];
   /** Records sent along each edge, by the stage_id of its target. */
   sent: { [key: string]: number };
+  /**
+   * Replays that have begun at this stage, and have ended. Absent if there are
+   * none.
+   */
+  replayed?: number | undefined;
+  /**
+   * True if a record or a replay that has begun at this stage was settled in
+   * the last 10 s.
+   */
+  hasSettled?: boolean | undefined;
+  /**
+   * The replicas at which no record of the stage has passed since a failure.
+   */
+  failing?: FailingReplica[] | undefined;
+}
+
+/** A replica of a stage's service, as one process has found it. */
+export interface FailingReplica {
+  /** The id of a registered service, or the address of another replica. */
+  id: string;
+  /** Its latest failure: the kind and the message. */
+  trouble: string;
+  /** The failed calls and the refused records since a record has passed. */
+  errors: number;
+  /**
+   * True if it was unavailable or gave no answer. Any other failure can be that
+   * of one record.
+   */
+  isAway: boolean;
+  /** Time since the latest failure. */
+  ageMs: number;
 }
 
 /** A sidecar to deregister. */

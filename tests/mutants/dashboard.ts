@@ -1,4 +1,4 @@
-/** Bugs that show a record to a caller without that right, keep a revoked token, or discard too much. */
+/** Bugs that show a record to a caller without that right, keep a revoked token, discard too much, or show a wrong state. */
 import type { Mutant } from "./mutant.ts";
 
 function mutant(
@@ -193,5 +193,33 @@ export const dashboardMutants: readonly Mutant[] = [
     "lib/core/dead_letters/letter_reason.ts",
     "? without(numbers, own)",
     "? line",
+  ),
+  mutant(
+    "a rate counts the records that a source has only taken",
+    "lib/router/dashboard/true_states",
+    "lib/router/dashboard/traffic.ts",
+    "records: settles",
+    "records: false",
+  ),
+  mutant(
+    "an ack of a buffer counts as settled",
+    "lib/router/status/pipeline_progress",
+    "lib/router/status/pipeline_progress.ts",
+    "hasSettled && !buffered.has(id)",
+    "hasSettled",
+  ),
+  mutant(
+    "a service that refuses each record is healthy",
+    "lib/router/dashboard/true_states",
+    "lib/core/flow/stages/record_retries.ts",
+    "sent.length > 0 && failing.length > 0",
+    "false",
+  ),
+  mutant(
+    "a replay has no rate",
+    "lib/router/dashboard/true_states",
+    "lib/core/flow/admission/replayer.ts",
+    "counters.replayed++;",
+    "",
   ),
 ];

@@ -144,6 +144,9 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.ListedProblem",
     // Routing by the partitions of a group.
     "conveyor.router.LoadBalanceStrategy",
+    // The facts behind the state of a pipeline, here and in StageCounts.
+    "conveyor.router.PipelineProgress",
+    "conveyor.router.PipelineStatus",
     "conveyor.router.ProblemQuery",
     "conveyor.router.ProblemReport",
     "conveyor.router.ReplayDeadLettersRequest",
@@ -159,6 +162,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.Stage",
     "conveyor.router.StageStatus",
     "conveyor.router.WayBack",
+    // The health of a replica by its own calls.
+    "conveyor.sidecar.FailingReplica",
     "conveyor.sidecar.GetActivityRequest",
     "conveyor.sidecar.GetActivityResponse",
     // Whether a source still reads.
@@ -179,6 +184,7 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.sidecar.RouterSources",
     "conveyor.sidecar.SidecarDataPlane",
     "conveyor.sidecar.SourceNeeds",
+    "conveyor.sidecar.StageCounts",
     // The partitions that one of several nodes pulls.
     "conveyor.source.PullRequest",
     "conveyor.tail.TailRequest",

@@ -12,7 +12,7 @@ import type {
   BacklogInspector,
   StoredCursor,
 } from "../shared/contract/inspection.ts";
-import type { Cursors, Distance, LagMeter } from "../shared/contract/lag.ts";
+import type { LagMeter } from "../shared/contract/lag.ts";
 import type { TimeAnswer } from "../shared/source/start_time.ts";
 import { BatchBuilder } from "../../core/records/batch_builder.ts";
 import { releaseBytes } from "../../core/net/runtime/release_bytes.ts";
@@ -28,7 +28,7 @@ import {
   startOf,
 } from "./cursor.ts";
 import type { DiskOptions } from "./definition.ts";
-import { capacityOf } from "./room.ts";
+import { distanceIn, pausedLag } from "./lag.ts";
 import { type Batch, DamageError } from "./tables.ts";
 import { reachWarning } from "../shared/buffer/reach.ts";
 
@@ -44,6 +44,7 @@ export const driver: SourceDriver<DiskOptions> = {
       stage,
       (file) => findTime(file, options, stage, ms),
     ),
+  pausedLag: (...request) => Promise.try(pausedLag, ...request),
   inspect: (...request) => Promise.resolve(diskInspector(...request)),
 };
 
@@ -61,7 +62,8 @@ class DiskReader implements Reader {
     // The records that `keep` holds expire while the read is idle.
     doubtsIdle: true,
     // deno-lint-ignore require-await -- the contract wants a rejection
-    measure: async (cursors) => this.#measure(cursors),
+    measure: async (cursors) =>
+      this.#file.readSettled((view) => distanceIn(view, this.#source, cursors)),
   };
   readonly #options: DiskOptions;
   readonly #source: string;
@@ -165,23 +167,6 @@ class DiskReader implements Reader {
       const reached = batches.at(-1)?.end ?? end;
       this.#file.readers.noteRead(log, reached - offset, reached < end);
       return { first: offset, batches };
-    });
-  }
-
-  #measure(cursors: Cursors): Distance {
-    return this.#file.readSettled(({ head, logs, room }) => {
-      let amount = 0, end = 0;
-      for (const log of head.logs) {
-        if (log.source !== this.#source || !cursors.has(log.partition)) {
-          continue;
-        }
-        const saved = parseCursor(cursors.get(log.partition));
-        amount += log.end - startOf(head, log, saved, undefined).cursor.offset;
-        end += log.end;
-      }
-      const now = room();
-      const buffer = logs.fill(now.usedBytes, capacityOf(now).bytes);
-      return { amount, end, buffer };
     });
   }
 }

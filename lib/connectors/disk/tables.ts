@@ -65,8 +65,8 @@ const upTo = `id > (?1 << 48) and id <= ${rowId}`;
 const end = "id - (?1 << 48) as end";
 const facts = `${end}, count, stored_ms as storedMs, before`;
 
-function pragmasFor(isNew: boolean, isDamaged: boolean): string[] {
-  if (isDamaged) return ["writable_schema = on", "cell_size_check = on"];
+function pragmasFor(isNew: boolean, readOnly: boolean): string[] {
+  if (readOnly) return ["writable_schema = on", "cell_size_check = on"];
   return [
     ...isNew
       ? [`page_size = ${diskPageBytes}`, "auto_vacuum = incremental"]
@@ -102,17 +102,17 @@ export class Tables {
   readonly #database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
 
-  /** With `isDamaged`, the file is only read, and may be shorter than its header says. */
-  constructor(path: string, isDamaged = false) {
-    if (!isDamaged) requireWriteVersion(path);
-    const options = { readOnly: isDamaged, defensive: !isDamaged };
+  /** With `readOnly`, the file may be damaged, and shorter than its header says. */
+  constructor(path: string, readOnly = false) {
+    if (!readOnly) requireWriteVersion(path);
+    const options = { readOnly, defensive: !readOnly };
     this.#database = openDatabaseFile(
       path,
       (at) => new DatabaseSync(at, options),
     );
     try {
       const isNew = Deno.statSync(path).size === 0;
-      for (const pragma of pragmasFor(isNew, isDamaged)) this.#pragma(pragma);
+      for (const pragma of pragmasFor(isNew, readOnly)) this.#pragma(pragma);
     } catch (error) {
       this.#database.close();
       throw error;

@@ -63,6 +63,17 @@ export function parseCursor(text = ""): Cursor | undefined {
   };
 }
 
+/** Undefined unless the cursor names a place in this stream. */
+export function ownCursor(
+  { created, state }: StreamInfo,
+  text: string | undefined,
+): Cursor | undefined {
+  const cursor = parseCursor(text);
+  const isOwn = cursor?.createdNs === nanosOf(created) &&
+    cursor.sequence <= state.last_seq;
+  return isOwn ? cursor : undefined;
+}
+
 /**
  * What the stream has lost since the cursor was stored. `info` is undefined if there is no stream.
  * `timeNs` is the time of the message that now has the number of the cursor.

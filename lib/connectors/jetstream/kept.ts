@@ -10,7 +10,7 @@ import { nanosOf } from "../nats/position.ts";
 import {
   cursorText,
   firstUnsettled,
-  parseCursor,
+  ownCursor,
   placeOf,
   startCursor,
 } from "./cursor.ts";
@@ -30,10 +30,8 @@ export async function countUnsettled(
   const end = info.state.last_seq;
   let amount = 0;
   for (const [partition, text] of cursors) {
-    const cursor = parseCursor(text);
-    const isOwn = cursor?.createdNs === nanosOf(info.created) &&
-      cursor.sequence <= end;
-    const firstSequence = isOwn ? firstUnsettled(cursor) : 1;
+    const cursor = ownCursor(info, text);
+    const firstSequence = cursor ? firstUnsettled(cursor) : 1;
     if (firstSequence > end) continue;
     const subject = subjectOf(stream, stage.stageId, partition);
     amount += await countFrom(nats, { stream, subject, firstSequence });

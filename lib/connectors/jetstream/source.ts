@@ -3,7 +3,6 @@
  * cursor behind it. So a read starts at the first message of its partition, and skips the few
  * records that are settled but not deleted yet. With `keep`, it starts at the message of its cursor.
  */
-import type { StreamInfo } from "@nats-io/jetstream";
 import { systemClock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
@@ -24,7 +23,7 @@ import type {
   BacklogInspector,
   StoredCursor,
 } from "../shared/contract/inspection.ts";
-import type { Fill, LagMeter } from "../shared/contract/lag.ts";
+import type { LagMeter } from "../shared/contract/lag.ts";
 import {
   type Nats,
   natsConnection,
@@ -57,7 +56,8 @@ import { ownStream, prepareStream } from "./stream.ts";
 import { subjectOf } from "./subjects.ts";
 import { syncWarning } from "./sync_interval.ts";
 import { keepMsOf } from "../shared/buffer/options.ts";
-import { countUnsettled, findTime } from "./kept.ts";
+import { findTime } from "./kept.ts";
+import { bufferLag, pausedLag } from "./lag.ts";
 import { Retention } from "./retention.ts";
 
 /** The room for a message and its subject. With less, the stream can refuse a write, so its reader ends a linger. */
@@ -69,6 +69,8 @@ export const driver: SourceDriver<BufferOptions> = {
   inspect: (...request) => Promise.resolve(bufferInspector(...request)),
   findTime: (options, stage, question) =>
     withNats(options, (nats) => findTime(nats, options, stage, question)),
+  pausedLag: (options, stage, cursors) =>
+    withNats(options, (nats) => pausedLag(nats, options, stage, cursors)),
   open: async (options, stage) => {
     await withNats(options, (nats) => prepareStream(nats, options, stage));
     const warning = await syncWarning(options);
@@ -331,55 +333,6 @@ class BufferReader implements Reader {
 
 function idleWith(roomBytes = Infinity): ReadEvent {
   return { kind: "idle", ...roomBytes < bufferFullBytes && { isFull: true } };
-}
-
-/** The lag of a buffer. Without `keep`, the reader deletes what is settled, so all messages of its partitions count. */
-function bufferLag(
-  connection: Redialer<Nats>,
-  options: BufferOptions,
-  stage: StageName,
-): LagMeter {
-  const { stream, keep } = options, { stageId } = stage;
-  const subjects_filter = subjectOf(stream, stageId, 0).replace(/0$/, "*");
-  return {
-    unit: "batches",
-    // The records that `keep` holds expire while the read is idle.
-    doubtsIdle: keep > 0,
-    async measure(cursors) {
-      const info = await connection.use(({ manager }) =>
-        unlessMissing(manager.streams.info(stream, { subjects_filter }))
-      );
-      if (!info) return { amount: 0, end: 0 };
-      const { subjects = {}, last_seq: end, messages } = info.state;
-      if (keep > 0) {
-        const distance = await connection.use((nats) =>
-          countUnsettled(nats, options, stage, cursors)
-        );
-        // Other routers read the other partitions.
-        const unsettled = distance.amount * options.partitions / cursors.size;
-        const share = Math.min(1, unsettled / Math.max(1, messages));
-        return { ...distance, buffer: fillOf(info, share) };
-      }
-      let amount = 0;
-      for (const partition of cursors.keys()) {
-        amount += subjects[subjectOf(stream, stageId, partition)] ?? 0;
-      }
-      return { amount, end, buffer: fillOf(info, 1) };
-    },
-  };
-}
-
-/** `waitingShare` of the messages are not settled. Undefined if the stream has no bound. */
-function fillOf(
-  { state, config }: StreamInfo,
-  waitingShare: number,
-): Fill | undefined {
-  return config.max_bytes <= 0 ? undefined : {
-    bytes: state.bytes,
-    waitingBytes: Math.round(state.bytes * waitingShare),
-    capacityBytes: config.max_bytes,
-    oldestMs: state.messages > 0 ? Date.parse(state.first_ts) : undefined,
-  };
 }
 
 /**

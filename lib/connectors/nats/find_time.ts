@@ -42,13 +42,14 @@ export async function lastBefore(
   return before;
 }
 
-/** The message with this number, or the next one if it is deleted. */
-async function firstFrom(
+/** The message with this number, or the next one if it is deleted or has another subject. */
+export async function firstFrom(
   { manager }: Nats,
   stream: string,
   seq: number,
+  subject = ">",
 ): Promise<Position | null> {
-  const request = { seq, next_by_subj: ">" };
+  const request = { seq, next_by_subj: subject };
   const message = await manager.streams.getMessage(stream, request);
   return message &&
     { sequence: message.seq, timeNs: nanosOf(message.timestamp) };

@@ -54,6 +54,10 @@ export class StageCounters {
   repeated = 0;
   /** Records that a lookup passed on or dropped because it found nothing. */
   missed = 0;
+  /** Replays that have begun at this stage, and have ended. */
+  replayed = 0;
+  /** When a record or a replay that has begun at this stage was last settled, by the monotonic clock. */
+  settledMs = -Infinity;
   /** Answered calls, and their total duration. */
   calls = 0;
   callMs = 0;

@@ -120,6 +120,8 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly anyOrder?: boolean;
   /** Removes secrets from the error of a record. Defined if the service can know any. */
   readonly hide?: ((text: string) => string) | undefined;
+  /** False once the instance has left its service. Undefined if it cannot leave. */
+  readonly isListed?: (() => boolean) | undefined;
   /** Defined if the service has stated the record types that it accepts. */
   readonly accepts?: ((recordType: string) => boolean) | undefined;
 }

@@ -16,3 +16,8 @@ export const oldRecordMs = 300_000;
 export const oldLagMs = 600_000;
 /** A pulled source that has stopped in good order is a problem if no replica works again within this time. */
 export const sourceReturnMs = 60_000;
+
+/** The time over which a rate is counted. A pipeline that has settled no record for this long does not flow. */
+export const rateWindowMs = 10_000;
+/** Age of a waiting record from which its pipeline is behind, and the dashboard names the stage that causes the wait. */
+export const lateRecordMs = 5_000;

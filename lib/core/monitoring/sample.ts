@@ -37,6 +37,7 @@ export const knownLabels: ReadonlySet<string> = new Set([
   "service",
   "severity",
   "stage",
+  "state",
   "unit",
   "url",
   "use",

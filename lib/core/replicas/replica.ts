@@ -44,6 +44,7 @@ export interface ReplicaParts extends ReplicaConnection {
   readonly registered?: Statement;
   readonly weight?: number;
   readonly hide?: ServiceInstance["hide"];
+  readonly isListed?: ServiceInstance["isListed"];
 }
 
 const empty = new Uint8Array(0);
@@ -57,6 +58,7 @@ export class Replica implements ServiceInstance, Instance {
   readonly id: string;
   readonly weight: number;
   readonly hide: ServiceInstance["hide"];
+  readonly isListed: ServiceInstance["isListed"];
   readonly port: StagePorts[Role];
   /** Without the question for its limits. Lanes would otherwise crowd at the replica that has answered first. */
   calls = 0;
@@ -82,6 +84,7 @@ export class Replica implements ServiceInstance, Instance {
     this.#parts = parts;
     this.id = parts.id;
     this.hide = parts.hide;
+    this.isListed = parts.isListed;
     this.weight = parts.weight ?? 1;
     this.#registered = parts.registered ?? {};
     this.port = portOf(parts.role, { call: this.#call }) as StagePorts[Role];

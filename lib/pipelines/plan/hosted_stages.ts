@@ -2,6 +2,7 @@
 import type { StageName } from "../../connectors/shared/contract/contract.ts";
 import type { Facts } from "../../connectors/shared/contract/facts.ts";
 import { hostedCount } from "../../core/cluster/state/pipeline_outline.ts";
+import { readerSuffix } from "../../core/topology/buffer_stages.ts";
 import { withLetterSink } from "../../core/topology/letter_stage.ts";
 import type {
   ConnectorSettings,
@@ -63,6 +64,13 @@ export function portSources(plan: Plan): readonly ConnectorStage[] {
 export function logHolders(plan: Plan): readonly ConnectorStage[] {
   return hostedStages(plan).filter((stage) => stage.kind === "connector")
     .filter((stage) => factsOf(plan, stage).holdsLog);
+}
+
+/** The stages that read the pipeline's buffer. */
+export function bufferReaders(plan: Plan): readonly ConnectorStage[] {
+  if (plan.config.buffer === undefined) return [];
+  return hostedStages(plan).filter((stage) => stage.kind === "connector")
+    .filter(({ stageId }) => stageId.endsWith(readerSuffix));
 }
 
 /** True if `before` runs, and listens on the port of a stage of `plan`. A reference is compared as text. */

@@ -4,7 +4,7 @@
  * reports no limit. The cause is then the last stage with a backlog.
  */
 import { backlogCalls, stageQueueRecords } from "../../core/limits.ts";
-import { blameMs } from "./limits.ts";
+import { lateRecordMs } from "../../core/monitoring/limits.ts";
 import type { EdgeRow, StageRow } from "./types.ts";
 
 export interface Queue extends
@@ -44,7 +44,7 @@ export function causesOf(
     stages.reduce((ms, { callMs }) => ms + callMs, 0);
   return stages.map((stage) => {
     if (stage.troubles.length > 0) return stage.id;
-    if (stage.oldestMs < blameMs) return "";
+    if (stage.oldestMs < lateRecordMs) return "";
     const queues = reachedFrom(stage).filter(({ type, waiting }) =>
       type !== "source" && waiting > 0
     );

@@ -10,8 +10,5 @@ export const rowsMax = 100;
 /** Warnings about the cluster, reasons of a stage, and places of a reason. Further ones are left out. */
 export const reasonsMax = 5;
 
-/** Age of a waiting record from which the page names the stage that causes the wait. */
-export const blameMs = 5_000;
-
 /** Characters of a line in the file of a pipeline. The rest is cut, as a bundled function has very long lines. */
 export const fileLineCharsMax = 500;

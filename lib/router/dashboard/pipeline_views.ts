@@ -22,18 +22,24 @@ import { type OpenGaps, openGaps } from "../hosting/stages/open_gaps.ts";
 import {
   sentenceFor,
   shownProcess,
+  shownSentence,
 } from "../../core/net/access/shown_sentences.ts";
+import { systemClock } from "../../base/clock.ts";
+import { reportState, shownPhase } from "../../core/monitoring/mirror_phase.ts";
+import { pipelineStateOf } from "../../core/monitoring/pipeline_state.ts";
 import { worstOf } from "./banner.ts";
 import { causesOf } from "./blame.ts";
+import { presentFailure } from "./failing_services.ts";
 import { rowsMax } from "./limits.ts";
-import { activityOf } from "./pipeline_activity.ts";
 import { shapeOf } from "./pipeline_shape.ts";
 import type { Query } from "./query.ts";
-import { shownPipelines, type ShownSurvey } from "./shown_parts.ts";
+import { shownPipelines, type ShownSurvey, trendOf } from "./shown_parts.ts";
 import { PipelineTraffic, StageTraffic } from "./traffic.ts";
 import type {
   ChangeRow,
+  EdgeRow,
   LetterGroup,
+  MirrorRow,
   Overview,
   PipelineGraph,
   PipelineRow,
@@ -93,7 +99,8 @@ export async function overview(
     const severity = worstOf(problems.get(id));
     if (severity) return severity;
     const known = traffic.pipelines.get(pipelineId);
-    if (!enabled && !known?.figures.waiting) return "disabled";
+    const hasRecords = known?.figures.waiting || known?.hasBacklog;
+    if (!enabled && !hasRecords) return "disabled";
     return known ? "used" : "idle";
   };
   const listed = shownPipelines(state.pipelines, reach).list();
@@ -112,7 +119,11 @@ export async function overview(
   }
   return {
     kind: "overview",
-    trend: survey.trend,
+    trend: query.sought === "" ? survey.trend : trendOf(
+      found.flatMap(({ pipelineId }) =>
+        traffic.pipelines.get(pipelineId) ?? []
+      ),
+    ),
     pipelines: {
       rows: shown.map((pipeline) => rowOf(state, pipeline, facts)),
       total,
@@ -159,12 +170,31 @@ export async function pipelineView(
     trend: (series ?? idleStage).trend,
     sources,
     history: historyOf(state, pipeline),
-    mirrors: copyReports(state, id).map(({ tables, tableCount, ...rest }) => ({
-      ...rest,
-      stageId: shownIds(state.pipelines, id).stage(rest.stageId),
-      tables: { rows: tables.slice(0, rowsMax), total: tableCount },
-    })),
+    mirrors: mirrorRows(state, pipeline, traffic),
   };
+}
+
+function mirrorRows(
+  state: State,
+  { pipelineId, enabled }: Readonly<Pipeline>,
+  { stages }: PipelineTraffic,
+): MirrorRow[] {
+  return copyReports(state, pipelineId).map((report) => {
+    const { stageId, atMs, tables, tableCount } = report;
+    const known = reportState({
+      enabled,
+      ageMs: systemClock.nowMs() - atMs,
+      isFailing: (stages.get(stageId)?.troubles.size ?? 0) > 0,
+    });
+    const rows = tables.slice(0, rowsMax)
+      .map((table) => ({ ...table, phase: shownPhase(table.phase, known) }));
+    return {
+      stageId: shownIds(state.pipelines, pipelineId).stage(stageId),
+      atMs,
+      heldBytes: known === "current" ? report.heldBytes : 0,
+      tables: { rows, total: tableCount },
+    };
+  });
 }
 
 /** A pipeline that was created again counts from 1 again, and a number names its newest version. */
@@ -194,16 +224,17 @@ export function letterCount(groups: readonly LetterGroup[]): number {
 function mirrorOf(
   state: State,
   pipeline: Readonly<Pipeline>,
-): Pick<PipelineRow, "isMirror" | "tablesLeftOut"> {
+): Pick<PipelineRow, "isMirror" | "tablesLeftOut" | "tablesToCopy"> {
   const isMirror =
     hostedPlans([pipeline]).flatMap((plan) => pathsOf(plan)).length > 0;
   // The switch has copied such tables, or the user has accepted their absence.
   const isFollowed = isMirror && !pipeline.isCutOver;
   const tables = (isFollowed ? copyReports(state, pipeline.pipelineId) : [])
     .flatMap(({ tables }) => tables);
-  const tablesLeftOut =
-    tables.filter(({ phase }) => phase === "left out").length;
-  return { isMirror, tablesLeftOut };
+  const { queued = [], copying = [], "left out": leftOut = [] } = Object
+    .groupBy(tables, ({ phase }) => phase);
+  const tablesToCopy = queued.length + copying.length;
+  return { isMirror, tablesLeftOut: leftOut.length, tablesToCopy };
 }
 
 function rowOf(
@@ -213,8 +244,9 @@ function rowOf(
 ): PipelineRow {
   const { traffic, letters, missing, routers } = survey;
   const { pipelineId: id, enabled } = pipeline;
-  const { figures, isTroubled, lags } = traffic.pipelines.get(id) ??
-    idlePipeline;
+  const { figures, isTroubled, lags, hasBacklog, hasSettled } =
+    traffic.pipelines.get(id) ??
+      idlePipeline;
   const shown = shownIds(state.pipelines, id).pipelineId;
   const deadLetters = letterCount(
     letters.filter(({ pipeline }) => pipeline === shown),
@@ -222,11 +254,13 @@ function rowOf(
   return {
     id: shown,
     enabled,
-    activity: activityOf({
-      ...figures,
+    activity: pipelineStateOf({
       enabled,
+      hasSettled: hasSettled || figures.rate > 0,
+      hasRecords: figures.waiting > 0 || hasBacklog,
+      oldestMs: figures.oldestMs,
       problems: problems.get(shown) ?? [],
-      deadLetters,
+      hasDeadLetters: deadLetters > 0,
       isComplete: missing.length === 0,
     }),
     rejected: routers.values().reduce(
@@ -288,10 +322,18 @@ async function graphOf(
         letters.filter((each) => each.stage === stage.id),
       ),
       troubles: reasonsOf(troubles, reach, traffic.related),
+      failure: shownSentence(presentFailure(traffic.failing), reach),
       limits: reasonsOf(traffic.limits, reach),
     };
   });
   const causes = causesOf(rows, shape.edges);
+  const edgesTo = Map.groupBy(shape.edges, ({ to }) => to);
+  // A queue can take thousands of records at once, so what is sent says little about what passes.
+  const rateOf = ({ from, to }: Pick<EdgeRow, "from" | "to">): number =>
+    (edgesTo.get(to)!.length === 1
+      ? stages.get(stored.stage(to))?.figures.rate
+      : stages.get(stored.stage(from))?.edgeRates.get(stored.stage(to))
+        ?.perSecond) ?? 0;
   const total = (name: keyof Totals) =>
     rows.reduce((sum, row) => sum + row[name], 0);
   return {
@@ -308,9 +350,7 @@ async function graphOf(
     edges: shape.edges.map((edge) => ({
       ...edge,
       condition: query.text("files") === "true" ? edge.condition : "",
-      rate: stages.get(stored.stage(edge.from))?.edgeRates.get(
-        stored.stage(edge.to),
-      )?.perSecond ?? 0,
+      rate: rateOf(edge),
     })),
   };
 }

@@ -103,6 +103,8 @@ export class Processes {
   readonly #parts: ProcessesParts;
   readonly #channels: ChannelPool;
   readonly #closing: AbortSignal;
+  /** By node id. The state forgets the address of a router when its lease ends. */
+  #addresses: ReadonlyMap<number, string> = new Map();
 
   constructor(parts: ProcessesParts, closing: AbortSignal) {
     this.#parts = parts;
@@ -117,10 +119,21 @@ export class Processes {
     return expectedMembers(this.#parts).map(({ id }) => id);
   }
 
+  /** The last known address of a router's clients, or else that of its Raft server. */
+  addressOf(id: number): string {
+    const { state, metadata } = this.#parts.replicated;
+    return state.nodes.list().find(({ nodeId }) => nodeId === id)?.address ??
+      this.#addresses.get(id) ??
+      metadata.members.find((member) => member.id === id)?.address ?? "";
+  }
+
   /** All routers, and the live sidecars. Closes the connections to processes that have left. */
   refresh(): readonly Process[] {
     const { nodeId, own, replicated: { state } } = this.#parts;
     const sidecars = state.sidecars.list().filter(({ expired }) => !expired);
+    this.#addresses = new Map(
+      this.routerIds.map((id) => [id, this.addressOf(id)]),
+    );
     this.#channels.keepOnly(
       new Set([
         ...otherRouters(this.#parts).values(),

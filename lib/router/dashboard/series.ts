@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** The figures of one stage, one pipeline or the cluster: now, and over the last hour. */
 import { quantileMs } from "../../core/monitoring/histogram.ts";
-import { Rate } from "./rate.ts";
+import { Rate, type RateWindow } from "./rate.ts";
 import type { Amount, Figures, Point, Trend } from "./types.ts";
 
 /** Age at which a point is removed from its plot. */
@@ -62,9 +62,8 @@ export class Series {
     this.#lagMs = Math.max(this.#lagMs, ageMs);
   }
 
-  /** Ends a survey that was made `seconds` after the last one. */
-  endSurvey(seconds: number): void {
-    this.#rate.endSurvey(seconds);
+  endSurvey(window: RateWindow): void {
+    this.#rate.endSurvey(window);
   }
 
   /** Adds the records that one process has finished since the last survey. */

@@ -9,7 +9,7 @@ import { selectServices } from "../../core/cluster/state/selection.ts";
 import type { State } from "../../core/cluster/state/state.ts";
 import type { Reach } from "../../core/net/access/reach.ts";
 import { shownIds, storedIds } from "../../pipelines/plan/shown_ids.ts";
-import { blameMs } from "./limits.ts";
+import { lateRecordMs } from "../../core/monitoring/limits.ts";
 import {
   everyUse,
   serviceKey,
@@ -82,14 +82,14 @@ function waitingStages(
   for (
     const [pipelineId, { stages, figures, isTroubled }] of traffic.pipelines
   ) {
-    const pipeline = (isTroubled || figures.oldestMs >= blameMs) &&
+    const pipeline = (isTroubled || figures.oldestMs >= lateRecordMs) &&
       pipelines.get(pipelineId);
     if (!pipeline) continue;
     for (const outline of outlineOf(pipeline).stages) {
       const stage = stages.get(outline.id);
       if (stage === undefined) continue;
       if (
-        stage.troubles.size === 0 && stage.figures.oldestMs < blameMs
+        stage.troubles.size === 0 && stage.figures.oldestMs < lateRecordMs
       ) continue;
       for (const { key } of servicesOf(state, pipeline, outline)) {
         found.getOrInsert(key, []).push({ pipelineId, stageId: outline.id });

@@ -4,7 +4,7 @@ import type { Sidecar } from "../../../proto/messages/state.ts";
 import type { PipelinesView } from "../../core/cluster/state/pipelines.ts";
 import type { Reach } from "../../core/net/access/reach.ts";
 import type { Survey } from "./survey.ts";
-import type { StageTraffic } from "./traffic.ts";
+import type { PipelineTraffic, StageTraffic } from "./traffic.ts";
 import type { Figures, Trend } from "./types.ts";
 
 export type PipelineList = Pick<PipelinesView, "get" | "list">;
@@ -64,11 +64,16 @@ export function shownSurvey(
     ).map(({ text }) => text).sort(),
     get trend() {
       const own = [...traffic.pipelines].filter(([id]) => isOwn(id));
-      const stages = own.flatMap(([, { stages }]) => [...stages.values()]);
-      const sum = sumOfTrends(own.map(([, { trend }]) => trend));
-      return withoutRepeats(sum, stages);
+      return trendOf(own.map(([, pipeline]) => pipeline));
     },
   };
+}
+
+/** The figures of these pipelines together. */
+export function trendOf(pipelines: readonly PipelineTraffic[]): Trend {
+  const stages = pipelines.flatMap(({ stages }) => [...stages.values()]);
+  const sum = sumOfTrends(pipelines.map(({ trend }) => trend));
+  return withoutRepeats(sum, stages);
 }
 
 /** All readers of a source get the same records, which count once. */

@@ -12,6 +12,7 @@ import {
   writerSuffix,
 } from "../../core/topology/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
+import { bufferedSources } from "../status/pipeline_progress.ts";
 import { pointMs, surveyMs } from "./limits.ts";
 import type { Process } from "./processes.ts";
 import { type Report, Traffic } from "./traffic.ts";
@@ -20,8 +21,8 @@ import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 
 /** Time between surveys of the largest clusters. */
 const surveyMsMax = 30_000;
-/** With older figures, a frame waits for a new survey. A large cluster has none while no browser watches. */
-const surveyAgeMsMax = 2 * pointMs;
+/** With older figures, a frame waits for a new survey. Surveys are rare while no browser watches. */
+const surveyAgeMsMax = 2 * surveyMs;
 
 /** Each process, pipeline and stage adds this to the pause after a survey: about 200 times its CPU time. */
 const pauseMsPer = { place: 100, pipeline: 0.5, reportedStage: 5 };
@@ -160,10 +161,12 @@ export class Survey {
       id,
       targets.has(id) ? "" : JSON.stringify([service, groupId, labels]),
     ]));
-    // A durable buffer adds these stages. Its reader is no source here, or records would count twice.
+    // A durable buffer adds these stages, and its reader settles the records.
+    const buffered = bufferedSources(pipeline);
     for (const { id } of stages) {
       if (targets.has(id)) continue;
-      found.set(id + writerSuffix, "").set(id + readerSuffix, "");
+      found.set(id + writerSuffix, "").set(id + readerSuffix, found.get(id)!);
+      if (buffered.has(id)) found.set(id, "");
     }
     this.#stages.set(pipeline, found);
     return found;

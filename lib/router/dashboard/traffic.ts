@@ -4,6 +4,7 @@
  * its own last report, so a process that joins, leaves or restarts makes no spike.
  */
 import type {
+  FailingReplica,
   StageActivities,
   StageLag,
 } from "../../../proto/messages/sidecar.ts";
@@ -18,7 +19,7 @@ import type { Related } from "../../../proto/messages/common.ts";
 import { mergedRelated } from "../../base/related.ts";
 import { pointMs, reasonsMax } from "./limits.ts";
 import { fillIn } from "../hosting/stages/buffer_fills.ts";
-import { Rate } from "./rate.ts";
+import { Rate, RateWindow } from "./rate.ts";
 import { Series } from "./series.ts";
 import type { Fill } from "./types.ts";
 
@@ -29,17 +30,19 @@ export const historiesMax = 500;
 export type Report = Readonly<Record<string, StageActivities>>;
 
 /**
- * For each stage of a pipeline, a text that is the same for the readers of one source, and empty for other stages.
- * Undefined if the pipeline does not exist.
+ * For each stage of a pipeline that settles records, a text that is the same for the readers of one source. It is
+ * empty for other stages, also for a source whose records go into a buffer. Undefined if the pipeline does not exist.
  */
 export type StagesOf = (
   pipelineId: string,
 ) => ReadonlyMap<string, string> | undefined;
 
-/** What one process has taken in, by source. All readers of a source get the same records, which count once. */
+/** What one process has settled, by source. All readers of a source get the same records, which count once. */
 type Intake = Map<string, Growth>;
 
 type Growth = ReturnType<typeof growthOf>;
+
+const none: readonly never[] = [];
 
 export class StageTraffic extends Series {
   /** As in `StagesOf`. */
@@ -59,7 +62,9 @@ export class StageTraffic extends Series {
   readonly related: Map<string, readonly Related[]> = new Map();
   /** The processes at which it limits its pipeline, by reason and advice. */
   readonly limits: Map<string, string[]> = new Map();
-  /** Records per second, by the id of the next stage. */
+  /** What each process says about the replicas of its service. */
+  failing: readonly FailingReplica[] = none;
+  /** The records per second that it sends, by the id of the next stage. */
   readonly edgeRates: Map<string, Rate> = new Map();
 
   override beginSurvey(): void {
@@ -70,37 +75,48 @@ export class StageTraffic extends Series {
       this.callMs =
         0;
     this.lagError = "";
+    this.failing = none;
     // `clear` makes a new table, also for an empty map.
     for (const map of [this.troubles, this.related, this.limits]) {
       if (map.size > 0) map.clear();
     }
   }
 
-  addGrowth(stageId: string, { records, latencies, sent }: Growth): void {
+  addGrowth({ records, latencies, sent }: Growth): void {
     this.addFinished(records, latencies);
-    for (const [to, count] of [...sent, ...intoBuffer(stageId, records)]) {
+    for (const [to, count] of sent) {
       this.edgeRates.getOrInsertComputed(to, () => new Rate()).add(count);
     }
   }
 
-  override endSurvey(seconds: number): void {
-    super.endSurvey(seconds);
-    for (const rate of this.edgeRates.values()) rate.endSurvey(seconds);
+  override endSurvey(window: RateWindow): void {
+    super.endSurvey(window);
+    for (const rate of this.edgeRates.values()) rate.endSurvey(window);
   }
 }
 
-/** Its rate and latency are those of its source stages. */
+/** Its rate counts the settled records and replays. With a buffer, a record is settled behind it. */
 export class PipelineTraffic extends Series {
   readonly stages: Map<string, StageTraffic> = new Map();
   bufferFill: Fill | undefined;
+  /** True if its buffer has records that are not settled. */
+  hasBacklog = false;
+  /** True if a process says that it has settled a record lately. The first survey has no rate that could show it. */
+  hasSettled = false;
 
   override beginSurvey(): void {
     super.beginSurvey();
     this.bufferFill = undefined;
+    this.hasBacklog = false;
+    this.hasSettled = false;
   }
 
   get isTroubled(): boolean {
     return this.stages.values().some(({ troubles }) => troubles.size > 0);
+  }
+
+  get isFailing(): boolean {
+    return this.stages.values().some(({ failing }) => failing.length > 0);
   }
 }
 
@@ -108,6 +124,7 @@ export class Traffic {
   readonly cluster: Series = new Series(true);
   /** The pipelines that have had records or trouble. */
   readonly pipelines: Map<string, PipelineTraffic> = new Map();
+  readonly window: RateWindow = new RateWindow();
   readonly #stagesOf: StagesOf;
   #reports: ReadonlyMap<string, Report> = new Map();
   #secondsSincePoint = 0;
@@ -140,8 +157,11 @@ export class Traffic {
       }
     }
     for (const lag of lags) this.#addLag(lag);
-    for (const series of this.#all()) series.endSurvey(seconds);
-    if (this.#reports.size > 0) this.#secondsSincePoint += seconds;
+    if (this.#reports.size > 0) {
+      this.window.add(seconds);
+      for (const series of this.#all()) series.endSurvey(this.window);
+      this.#secondsSincePoint += seconds;
+    }
     this.#reports = reports;
     if (this.#secondsSincePoint * 1_000 < pointMs) return;
     for (const series of this.#all()) {
@@ -167,6 +187,8 @@ export class Traffic {
       if (!stages.has(stageId)) continue;
       const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
       stage.source = stages.get(stageId)!;
+      const feedsBuffer = stage.source === "" &&
+        stages.has(stageId + writerSuffix);
       if (status.recordsBuffered > 0n || status.oldestMs > 0n) {
         const { recordsBuffered, oldestMs } = status;
         for (const series of [stage, pipeline, this.cluster]) {
@@ -175,8 +197,10 @@ export class Traffic {
       }
       // Most of a thousand pipelines rest.
       if (hasGrown(stageId, before, now)) {
-        const growth = growthOf(stageId, before, now);
-        stage.addGrowth(stageId, growth);
+        const growth = growthOf(stageId, before, now, stage.source !== "");
+        stage.addGrowth(growth);
+        pipeline.addFinished(growth.replayed, none);
+        this.cluster.addFinished(growth.replayed, none);
         if (stage.source !== "") {
           pipeline.addFinished(growth.records, growth.latencies);
           const counted = intake.get(stage.source)?.records ?? -1;
@@ -191,6 +215,10 @@ export class Traffic {
       stage.filtered += Number(recordsFiltered);
       stage.callMs = Math.max(stage.callMs, status.avgLatencyMs);
       stage.errors += Number(status.errors);
+      const { failing = none, hasSettled } = ownEntry(now.counts, stageId) ??
+        {};
+      if (hasSettled && !feedsBuffer) pipeline.hasSettled = true;
+      if (failing.length > 0) stage.failing = [...stage.failing, ...failing];
       const { trouble, limit } = status;
       if (trouble !== "") addPlace(stage.troubles, trouble, place);
       if (status.related.length > 0) {
@@ -202,7 +230,7 @@ export class Traffic {
       }
       if (
         trouble !== "" &&
-        (stages.get(stageId) || stageId.endsWith(readerSuffix))
+        (stage.source !== "" || feedsBuffer)
       ) {
         stage.sourceErrors ??= new RecentErrors();
         stage.sourceErrors.note(trouble, atMs);
@@ -225,6 +253,9 @@ export class Traffic {
     const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
     stage.lagError ||= error;
     if (buffer) pipeline.bufferFill = fillIn(buffer);
+    if (amount > 0 && stageId.endsWith(readerSuffix)) {
+      pipeline.hasBacklog = true;
+    }
     if (unit === "") return;
     for (const series of [stage, pipeline, this.cluster]) {
       series.addLag({ amount, unit }, Number(lag.ageMs));
@@ -274,7 +305,7 @@ function addPlace(
   } else if (places.length < reasonsMax) places.push(place);
 }
 
-/** A source stage measures its records later than it counts them. */
+/** A source stage settles its records later than it counts them. */
 function hasGrown(
   stageId: string,
   before: StageActivities | undefined,
@@ -285,37 +316,41 @@ function hasGrown(
   const old = ownEntry(before?.counts, stageId);
   const counts = ownEntry(now.counts, stageId);
   if (!old || !counts) return old !== counts;
+  if (old.replayed !== counts.replayed) return true;
   for (const to in counts.sent) {
     if (counts.sent[to] !== old.sent[to]) return true;
   }
   return counts.latencies.some((count, at) => count !== old.latencies[at]);
 }
 
-/** How much the counters of a stage have grown between two reports of one process. */
+/**
+ * How much the counters of a stage have grown between two reports of one process. A stage that `settles` has finished a
+ * record when it has measured its latency.
+ */
 function growthOf(
   stageId: string,
   before: StageActivities | undefined,
   now: StageActivities,
+  settles: boolean,
 ) {
   const [was, is] = [before, now].map((report) =>
     Number(ownEntry(report?.stages, stageId)?.recordsProcessed ?? 0)
   );
   const hasRestarted = is! < was!;
   const old = hasRestarted ? undefined : ownEntry(before?.counts, stageId);
-  const { latencies = [], sent = {} } = ownEntry(now.counts, stageId) ?? {};
-  const grown = (count: number, from = 0) => Math.max(0, count - from);
+  const counts = ownEntry(now.counts, stageId);
+  const grown = (count = 0, from = 0) => Math.max(0, count - from);
+  const latencies = (counts?.latencies ?? [])
+    .map((count, at) => grown(count, old?.latencies[at]));
+  const processed = hasRestarted ? is! : is! - was!;
   return {
-    records: hasRestarted ? is! : is! - was!,
-    latencies: latencies.map((count, at) => grown(count, old?.latencies[at])),
-    sent: Object.entries(sent).map(([to, count]) =>
+    records: settles
+      ? latencies.reduce((sum, count) => sum + count, 0)
+      : processed,
+    replayed: grown(counts?.replayed, old?.replayed),
+    latencies,
+    sent: Object.entries(counts?.sent ?? {}).map(([to, count]) =>
       [to, grown(count, ownEntry(old?.sent, to))] as const
     ),
   };
-}
-
-/** The records that the writer of a durable buffer has finished are on their way to its reader. */
-function intoBuffer(stageId: string, records: number): [string, number][] {
-  return stageId.endsWith(writerSuffix)
-    ? [[stageId.slice(0, -writerSuffix.length) + readerSuffix, records]]
-    : [];
 }

@@ -1,4 +1,6 @@
 /** The JSON that the router sends to the page. Both sides are checked against these types. */
+import type { ShownPhase } from "../../core/monitoring/mirror_phase.ts";
+import type { PipelineState } from "../../core/monitoring/pipeline_state.ts";
 
 /** What a browser may do. */
 export interface Session {
@@ -34,6 +36,8 @@ export interface Frame {
   readonly missing: Rows<string>;
   /** The usual time until the next frame. */
   readonly intervalMs: number;
+  /** The time over which each rate is counted. 0 until the second survey. */
+  readonly rateWindowMs: number;
   readonly view: View;
 }
 
@@ -87,8 +91,9 @@ export interface Paged<T> extends Rows<T> {
 
 /** The present state of a stage, a pipeline or the cluster. */
 export interface Figures {
-  /** Records per second. */
+  /** Finished records per second. A source, a pipeline and the cluster have finished a record when it is settled. */
   readonly rate: number;
+  /** The records in flight. Those in a buffer are the lag of its reader. */
   readonly waiting: number;
   /** The age of the oldest record that waits, here or at the server of a source. */
   readonly oldestMs: number;
@@ -123,21 +128,10 @@ export interface Overview {
   readonly graphs: readonly PipelineGraph[];
 }
 
-/** Empty if a pipeline rests with a problem. */
-export type Activity =
-  | "paused"
-  | "held up"
-  | "behind"
-  | "flowing"
-  | "waiting"
-  | "idle"
-  | "unknown"
-  | "";
-
 export interface PipelineRow extends Figures {
   readonly id: string;
   readonly enabled: boolean;
-  readonly activity: Activity;
+  readonly activity: PipelineState;
   /** The pushed records that it has rejected since its pause. A record counts at each attempt. */
   readonly rejected: number;
   /** That of its worst open problem. */
@@ -147,6 +141,8 @@ export interface PipelineRow extends Figures {
   readonly isMirror: boolean;
   /** The number of tables that its mirrors leave out. */
   readonly tablesLeftOut: number;
+  /** The number of tables whose copy is not complete. */
+  readonly tablesToCopy: number;
   readonly lags: readonly Amount[];
   readonly deadLetters: number;
 }
@@ -200,6 +196,8 @@ export interface StageRow extends Figures, Totals {
   /** The stage that causes its wait, which can be itself. Empty if its records are not late. */
   readonly waitsFor: string;
   readonly troubles: readonly Reason[];
+  /** The latest error of a replica at which no record passes, else empty. */
+  readonly failure: string;
   /** Empty unless the stage limits its pipeline. */
   readonly limits: readonly Reason[];
 }
@@ -213,6 +211,7 @@ export interface Reason {
 export interface EdgeRow {
   readonly from: string;
   readonly to: string;
+  /** The rate of its target. If several edges lead there, the rate at which records are sent along this one. */
   readonly rate: number;
   readonly isConditional: boolean;
   /** Empty if the browser may not read files. */
@@ -270,10 +269,11 @@ export interface PipelineText {
 export interface MirrorRow {
   readonly stageId: string;
   readonly atMs: number;
+  /** 0 if the report is not current. */
   readonly heldBytes: number;
   readonly tables: Rows<{
     readonly name: string;
-    readonly phase: "left out" | "queued" | "copying" | "following";
+    readonly phase: ShownPhase;
     readonly rowsCopied: number;
     readonly rowsEstimated: number;
     readonly waitsFor: string;
@@ -456,8 +456,10 @@ export interface NodesView {
 
 export interface NodeRow {
   readonly id: number;
+  /** The last one that this router knows. */
   readonly address: string;
-  readonly role: "leader" | "follower" | "learner";
+  /** Undefined if the router did not answer. */
+  readonly role: "leader" | "follower" | "learner" | undefined;
   /** Undefined if the router did not answer. */
   readonly status: {
     readonly version: string;

@@ -53,6 +53,7 @@ const graph: Classes<PipelineGraph> = {
     lagError: "error",
     waitsFor: "own",
     troubles: { reason: "trouble", places: "own" },
+    failure: "trouble",
     limits: { reason: "own", places: "own" },
   },
   edges: { from: "configured", to: "configured", condition: "configured" },

@@ -21,7 +21,7 @@ import { shownText } from "../../core/net/access/service_words.ts";
 import { cursorsInWords } from "../hosting/stages/replicated_cursors.ts";
 import { shownIds } from "../../pipelines/plan/shown_ids.ts";
 import { bannerOf } from "./banner.ts";
-import { FailingServices } from "./failing_services.ts";
+import { FailingServices, type ServiceFailure } from "./failing_services.ts";
 import type { ProblemLists } from "./latest_problems.ts";
 import { reasonsMax, rowsMax, surveyMs } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
@@ -119,6 +119,7 @@ export async function frameOf(
     ),
     missing: firstRows(survey.missing),
     intervalMs: Math.max(surveyMs, parts.survey.watchedPauseMs),
+    rateWindowMs: Math.round(parts.survey.traffic.window.seconds * 1_000),
     view,
   };
   return hasWords ? frame : frameWithoutWords(frame);
@@ -258,11 +259,11 @@ function servicesView(
 /** A stored "healthy" holds only while the calls pass, and while the cluster would notice a death. */
 function checked(
   row: ServiceRow,
-  trouble: string | undefined,
+  failure: ServiceFailure | undefined,
   isWatched: boolean,
 ): ServiceRow {
   if (row.health !== "healthy") return row;
-  if (trouble) return { ...row, health: "in trouble", message: trouble };
+  if (failure) return { ...row, ...failure };
   return isWatched ? row : { ...row, health: "unknown" };
 }
 
@@ -275,16 +276,16 @@ function callsOf(stages: readonly StageTraffic[] = []): ServiceRow["calls"] {
 
 interface ServiceState {
   readonly health: string;
-  readonly trouble?: string;
+  readonly message?: string;
 }
 
 /** A service at an address sends no heartbeats, so it has the state of its stages. */
 function stateOf(
   stages: readonly StageTraffic[],
-  trouble: string | undefined,
+  failure: ServiceFailure | undefined,
   survey: ShownSurvey,
 ): ServiceState {
-  if (trouble) return { health: "in trouble", trouble };
+  if (failure) return failure;
   const figures = stages.map(({ figures }) => figures);
   if (figures.some(({ rate }) => rate > 0)) return { health: "flowing" };
   if (figures.some(({ waiting }) => waiting > 0)) return { health: "waiting" };
@@ -294,7 +295,7 @@ function stateOf(
 function unregisteredRow(
   uses: readonly ServiceUse[],
   stages: readonly StageTraffic[],
-  { health, trouble }: ServiceState,
+  { health, message }: ServiceState,
 ): ServiceRow {
   const { name, type, address, place } = uses[0]!;
   const more = uses.length > 1 ? ` and ${uses.length - 1} more` : "";
@@ -304,7 +305,7 @@ function unregisteredRow(
     type,
     address,
     health,
-    message: trouble ?? `Needed by ${place}${more}`,
+    message: message ?? `Needed by ${place}${more}`,
     leaseMs: 0,
     heardAtMs: undefined,
     calls: callsOf(stages),
@@ -356,7 +357,7 @@ function healthText(
 }
 
 function nodesView(
-  { replicated: { metadata, state }, survey, processes }: ViewParts,
+  { replicated: { metadata }, survey, processes }: ViewParts,
 ): NodesView {
   const { lead, learners } = metadata.status();
   const latest = Math.max(
@@ -364,15 +365,11 @@ function nodesView(
   );
   const nodes = processes.routerIds.map((id): NodeRow => {
     const router = survey.routers.get(routerName(id));
-    const node = state.nodes.list().find(({ nodeId }) => nodeId === id);
+    const role = learners.includes(id) ? "learner" : "follower";
     return {
       id,
-      address: node?.address ?? "",
-      role: id === lead
-        ? "leader"
-        : learners.includes(id)
-        ? "learner"
-        : "follower",
+      address: processes.addressOf(id),
+      role: router && (id === lead ? "leader" : role),
       status: router &&
         {
           version: router.version,

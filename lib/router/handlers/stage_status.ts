@@ -5,7 +5,13 @@ import type {
   StageReport,
 } from "../../core/flow/front/flow_report.ts";
 import type { StageStatus } from "../../../proto/messages/router.ts";
-import type { StageActivities } from "../../../proto/messages/sidecar.ts";
+import type {
+  StageActivities,
+  StageCounts,
+} from "../../../proto/messages/sidecar.ts";
+import { systemClock } from "../../base/clock.ts";
+import { shortReason } from "../../core/flow/recent_errors.ts";
+import { rateWindowMs } from "../../core/monitoring/limits.ts";
 import { mergedRelated } from "../../base/related.ts";
 
 /** A failure as text; empty if there is none. */
@@ -62,6 +68,7 @@ function isIdle(stage: StageReport): boolean {
 export function activitiesOf(
   pipelineIds: Iterable<string>,
   reportOf: (pipelineId: string) => PipelineReport | undefined,
+  nowMs: number = systemClock.monotonicMs(),
 ): Record<string, StageActivities> {
   const found = new Map<string, StageActivities>();
   for (const pipelineId of pipelineIds) {
@@ -70,18 +77,32 @@ export function activitiesOf(
     );
     if (active.length === 0) continue;
     const stages = active.map(([id, stage]) => [id, statusOf(stage)]);
-    const counts = active.map((
-      [id, { latency, sent }],
-    ) => [id, {
-      latencies: [...latency.counts],
-      sent: Object.fromEntries(sent ?? []),
-    }]);
+    const counts = active.map(([id, stage]) => [id, countsOf(stage, nowMs)]);
     found.set(pipelineId, {
       stages: Object.fromEntries(stages),
       counts: Object.fromEntries(counts),
     });
   }
   return Object.fromEntries(found);
+}
+
+function countsOf(stage: StageReport, nowMs: number): StageCounts {
+  const { latency, sent, replayed, settledMs, failing } = stage;
+  return {
+    latencies: [...latency.counts],
+    sent: Object.fromEntries(sent ?? []),
+    ...replayed > 0 && { replayed },
+    ...nowMs - settledMs <= rateWindowMs && { hasSettled: true },
+    failing: (failing ?? []).map((
+      { replica, failure, errors, isAway, atMs },
+    ) => ({
+      id: replica.id,
+      trouble: shortReason(textOf(failure)),
+      errors,
+      isAway,
+      ageMs: nowMs - atMs,
+    })),
+  };
 }
 
 /** Combines the status of a stage from two processes. */

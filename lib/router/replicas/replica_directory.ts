@@ -256,6 +256,7 @@ export class ReplicaDirectory {
       weight,
       registered: stated,
       incarnation,
+      isListed: () => this.#replicas.has(key),
       call: async (method, request, limits) => {
         this.calls.start(id, limits.records);
         try {

@@ -24,7 +24,11 @@ export function startLags(
   const { state, metadata } = node.replicated;
   const leads = () => metadata.leader?.id === node.nodeId && !host.local;
   const disabled = started.add(
-    new DisabledSources(host, () => leads() ? state.pipelines.list() : []),
+    new DisabledSources(
+      host,
+      state,
+      () => leads() ? state.pipelines.list() : [],
+    ),
   );
   const notes = new VersionNotes<LagNote>("lag", state, host.memoryOf);
   return started.add(

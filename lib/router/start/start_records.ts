@@ -65,6 +65,7 @@ import {
   openRouterLetters,
 } from "../dead_letters/start_letters.ts";
 import { foundingId } from "../../core/cluster/consensus/lineage.ts";
+import { routerMetrics } from "../status/router_metrics.ts";
 import { nodeMetrics } from "../status/node_metrics.ts";
 import { PendingRecords } from "../status/pending_records.ts";
 import { PipelineSupervisor } from "../pipeline_supervisor.ts";
@@ -81,7 +82,6 @@ import type { StartedNode } from "./start_node.ts";
 import type { StartedParts } from "./started_parts.ts";
 import { homeOf } from "../../pipelines/plan/placement.ts";
 import { lettersByStage } from "../handlers/admin/edits/letters_by_stage.ts";
-import { shownMetrics } from "../handlers/shown_calls.ts";
 import { startLags } from "./start_lags.ts";
 import { LeftOutTracker } from "../hosting/stages/left_out_tracker.ts";
 import { VersionNotes } from "../hosting/stages/version_notes.ts";
@@ -228,7 +228,7 @@ export async function startRecords(
       lags: (signal) => clusterLags({ ...node, lags, dial }, signal),
       clusterLetters: (id) => lettersByStage({ ...node, letters, dial }, id),
     },
-    [
+    routerMetrics({ state, flow, lags, letters, problems }, [
       () => process.metrics(),
       () => pulls.metrics(),
       () => lags.metrics(),
@@ -241,9 +241,7 @@ export async function startRecords(
       () => nodeMetrics(nodeId, metadata, letters),
       () => flowMetrics(flow, targets.host.workers.backlog),
       () => [node.histories.metric()],
-    ].map((source) => shownMetrics(state, source)).concat(
-      () => [problems.metric()],
-    ),
+    ]),
   );
   return {
     flow,

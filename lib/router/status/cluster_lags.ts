@@ -3,19 +3,24 @@ import type { SourceLag } from "../../../proto/messages/router.ts";
 import type { StageLag } from "../../../proto/messages/sidecar.ts";
 import { rawMethod } from "../../../proto/service.ts";
 import { ConveyorError } from "../../base/errors.ts";
-import type { RouterPlace } from "../../core/cluster/consensus/other_routers.ts";
+import {
+  expectedMembers,
+  type RouterPlace,
+} from "../../core/cluster/consensus/other_routers.ts";
 import { askRouters } from "../ask_routers.ts";
 import type { SidecarQuestion } from "../ask_sidecars.ts";
 import { dataPlaneService } from "../handlers/source/data_plane_handler.ts";
 import type { SourceLags } from "../hosting/stages/source_lags.ts";
 import { lagWaitMs } from "../limits.ts";
+import type { Reports } from "./pipeline_progress.ts";
 
 const { getActivity } = dataPlaneService.methods;
 
 /** By pipeline id and stage id. */
 export type Lags = ReadonlyMap<string, ReadonlyMap<string, SourceLag>>;
 
-export interface ClusterLags {
+/** With the reports of the processes that were asked. */
+export interface ClusterLags extends Reports {
   readonly lags: Lags;
   /** The routers that did not answer. */
   readonly warnings: readonly string[];
@@ -40,14 +45,18 @@ export async function clusterLags(
     parts.lags.refresh(lagWaitMs),
   ]);
   const shares = [parts.lags.latest], warnings: string[] = [];
+  const reports = [];
   for (const { nodeId, isLive, answer } of answers) {
     if (!(answer instanceof ConveyorError)) {
-      shares.push([...getActivity.response.decode(answer).router?.lags ?? []]);
+      const { router, pipelines } = getActivity.response.decode(answer);
+      shares.push([...router?.lags ?? []]);
+      reports.push(pipelines);
     } else if (isLive) {
       warnings.push(`The lag leaves out router ${nodeId}: ${answer.message}`);
     }
   }
-  return { lags: summedLags(shares.flat()), warnings };
+  const isComplete = reports.length + 1 >= expectedMembers(parts).length;
+  return { lags: summedLags(shares.flat()), warnings, reports, isComplete };
 }
 
 /** Adds up the shares of all routers. */

@@ -23,7 +23,7 @@ export interface PullTroubles {
 
 /** What the status shows besides the flow of this node. */
 export interface OtherActivity {
-  readonly sidecars: Pick<SidecarActivity, "statuses">;
+  readonly sidecars: Pick<SidecarActivity, "statuses" | "reports">;
   readonly letters: { readonly counts: readonly LetterCount[] };
   readonly values: Pick<ValueCounts, "repeats">;
   readonly lags: PipelineActivity["lags"];
@@ -87,7 +87,17 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   sidecarStatuses: PipelineActivity["sidecarStatuses"] = (...asked) =>
     this.#other.sidecars.statuses(...asked);
 
-  lags: PipelineActivity["lags"] = (signal) => this.#other.lags(signal);
+  lags: PipelineActivity["lags"] = async (signal) => {
+    const [routers, sidecars] = await Promise.all([
+      this.#other.lags(signal),
+      this.#other.sidecars.reports(),
+    ]);
+    return {
+      ...routers,
+      reports: [this.pipelines(), ...routers.reports, ...sidecars.reports],
+      isComplete: routers.isComplete && sidecars.isComplete,
+    };
+  };
 
   clusterLetters: OtherActivity["clusterLetters"] = (id) =>
     this.#other.clusterLetters(id);

@@ -25,6 +25,7 @@ import { askSidecars, type SidecarAnswer } from "../ask_sidecars.ts";
 import { dataPlaneService } from "../handlers/source/data_plane_handler.ts";
 import { idleStatus, sumOf } from "../handlers/stage_status.ts";
 import { activityTimeoutMs } from "../limits.ts";
+import type { Reports } from "./pipeline_progress.ts";
 
 /** How long reports of sidecars are reused. */
 const activityKeptMs = 500;
@@ -62,14 +63,9 @@ export class SidecarActivity {
 
   /** The status of a pipeline's stages, summed over all sidecars, by stage id. */
   async statuses(pipelineId: string, reach?: Reach): Promise<Statuses> {
-    const { clock, state } = this.#parts;
+    const { state } = this.#parts;
     if (state.sidecars.size === 0) return {};
-    const nowMs = clock.monotonicMs();
-    if (!this.#look || nowMs - this.#lookedAtMs > activityKeptMs) {
-      this.#lookedAtMs = nowMs;
-      this.#look = this.#askAll();
-    }
-    const answers = await this.#look;
+    const answers = await this.#answers();
     const pipeline = state.pipelines.get(pipelineId);
     const sources = pipeline === undefined
       ? []
@@ -102,6 +98,28 @@ export class SidecarActivity {
       }
     }
     return Object.fromEntries(sums);
+  }
+
+  async reports(): Promise<Reports> {
+    const { sidecars } = this.#parts.state;
+    const answers = sidecars.size === 0 ? [] : await this.#answers();
+    return {
+      reports: answers.flatMap(({ activity }) =>
+        activity ? [activity.pipelines] : []
+      ),
+      isComplete: answers.every(({ sidecarId, activity }) =>
+        activity || sidecars.get(sidecarId)?.expired
+      ),
+    };
+  }
+
+  #answers(): Promise<readonly Answer[]> {
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (!this.#look || nowMs - this.#lookedAtMs > activityKeptMs) {
+      this.#lookedAtMs = nowMs;
+      this.#look = this.#askAll();
+    }
+    return this.#look;
   }
 
   async #askAll(): Promise<readonly Answer[]> {

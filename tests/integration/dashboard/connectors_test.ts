@@ -136,7 +136,8 @@ async function seesDiskBuffer(browser: Browser): Promise<void> {
   );
   const fill = /disk buffer: [\d.]+ \w+ of [\d.]+ \w+, back to \d/;
   await shows(page, ".bar", fill);
-  await shows(page, ".backlog", /Behind by .* 500 records in flight/);
+  await shows(page, ".backlog", /Behind by 500 records, counting all/);
+  await shows(page, ".plot.waiting strong", /^500$/);
   await shows(page, ".stage", /^in.from-buffer/);
   const stored = new Set<number>();
   await using _sink = await serveSink(
@@ -172,9 +173,10 @@ async function seesLag(
     page,
     ".backlog",
     new RegExp(
-      `Behind by ${messages} batches .* 500 records in flight. The oldest`,
+      `Behind by ${messages} batches, counting all .* The oldest`,
     ),
   );
+  await shows(page, ".plot.waiting strong", /^500$/);
   await shows(
     page,
     ".banner.bad li",

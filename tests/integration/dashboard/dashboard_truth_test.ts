@@ -253,6 +253,10 @@ async function seesUnknown(page: Page, site: Site): Promise<void> {
   await open(page, "#view=pipeline&pipeline=visits");
   await shows(page, "td[data-head='Dead letters']", "unknown");
 
+  await page.keyboard.press("4");
+  const { host } = new URL(site.cluster.urls[1]!);
+  await shows(page, "tr", `Router 2–no report${host}`);
+
   await page.keyboard.press("3");
   await shows(page, "tr", /^spare.*healthy/);
   await site.cluster.nodes[2]!.kill();

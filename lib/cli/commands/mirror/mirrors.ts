@@ -5,9 +5,15 @@ import type { MirrorStatus } from "../../../../proto/messages/router.ts";
 import type { Call } from "../../command.ts";
 import { printable, tableOf } from "../../output.ts";
 import { sizeText } from "../status/lag_text.ts";
+import {
+  type ReportFacts,
+  reportState,
+  shownPhase,
+} from "../../../core/monitoring/mirror_phase.ts";
+import type { PipelineDescription } from "../../../pipelines/apply/admin_client.ts";
+import { ownEntry } from "../../../base/own_entry.ts";
 
-/** A source reports at least twice in this time while it runs. */
-const freshMs = 30_000;
+type SourceFacts = Omit<ReportFacts, "ageMs">;
 
 export async function recopy({ session, words, say }: Call): Promise<void> {
   const [id, ...names] = words.filter((word) => word !== undefined);
@@ -24,26 +30,38 @@ export async function recopy({ session, words, say }: Call): Promise<void> {
   }
 }
 
+/** Any router may read the source, so its lag tells whether it fails. */
+export function sourceFacts(
+  { status }: PipelineDescription,
+  stageId: string,
+): SourceFacts {
+  const isFailing = !!ownEntry(status.lags, stageId)?.error ||
+    !!ownEntry(status.stageStatuses, stageId)?.trouble;
+  return { enabled: status.enabled, isFailing };
+}
+
 /** `stage` is `pipeline/stage`. Without `listsAll`, tables that only follow changes are counted. */
 export function mirrorText(
   stage: string,
   status: MirrorStatus,
   listsAll: boolean,
+  source: SourceFacts = { enabled: true, isFailing: false },
 ): string {
   const { tables, tableCount, heldBytes, reportedAt, unfollowed } = status;
   const ageMs = systemClock.nowMs() - Number(reportedAt?.seconds) * 1_000;
+  const state = reportState({ ...source, ageMs });
   const open = tables.filter(({ phase }) => phase !== "following");
   const shown = listsAll ? tables : open;
   const summary = [
     `${stage}: ${tableCount - open.length} of ${tableCount} tables copied`,
-    ...heldBytes > 0n
+    ...heldBytes > 0n && state === "current"
       ? [`the slot holds ${sizeText(Number(heldBytes))} of WAL`]
       : [],
-    ...ageMs > freshMs ? [`as of ${Math.round(ageMs / 1_000)} s ago`] : [],
+    ...state !== "current" ? [`as of ${Math.round(ageMs / 1_000)} s ago`] : [],
   ].join(", ");
   const rows = shown.map(({ name, phase, waitsFor, ...counts }) => [
     name,
-    phase,
+    shownPhase(phase, state),
     [
       ...phase === "copying" ? [`${counts.rowsCopied}`] : [],
       ...counts.rowsEstimated > 0n ? [`about ${counts.rowsEstimated}`] : [],

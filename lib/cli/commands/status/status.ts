@@ -21,13 +21,15 @@ import type {
 import { type Form, writeForm } from "../../../../clients/forms/write_form.ts";
 import type { Call } from "../../command.ts";
 import { noteAlert, noteUnasked, onEachRouter } from "../../each_router.ts";
-import { mirrorText } from "../mirror/mirrors.ts";
+import { mirrorText, sourceFacts } from "../mirror/mirrors.ts";
 import { type Column, fieldAt, rowsOf } from "../../output.ts";
 import { existing } from "../pipelines/pipelines.ts";
 import { bufferTexts, lagText, oldestText } from "./lag_text.ts";
 import { limitLines } from "./limit_lines.ts";
 import { scheduleField, scheduleLines } from "./schedule_lines.ts";
 import { stageSums } from "./stage_sums.ts";
+import { stateLines, stateOf } from "./state_lines.ts";
+import type { PipelineState } from "../../../core/monitoring/pipeline_state.ts";
 import { StatusProblems } from "./problems.ts";
 import { troubleText } from "./trouble_text.ts";
 
@@ -111,6 +113,7 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
   const warnings = new Set<string>();
   const placeLines = new Set<string>();
   const configs = new Map<string, PipelineDescription["config"]>();
+  const states = new Map<string, PipelineState>();
   const leaseLines: string[] = [];
   const isAlone = session.routers.length === 1;
   let includeSidecars = true;
@@ -141,13 +144,18 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
       if (first) leaseLines.push(...leaseTexts(router, first));
       for (const each of now.found.values()) {
         configs.set(each.config.id, each.config);
+        const state = states.getOrInsert(
+          each.config.id,
+          stateOf(each, problems.open),
+        );
         for (const text of each.status.lagWarnings) warnings.add(text);
         for (const text of [...bufferTexts(each), ...placeTexts(each)]) {
           placeLines.add(text);
         }
         for (const [stageId, mirror] of Object.entries(each.status.mirrors)) {
           const name = `${each.config.id}/${stageId}`;
-          mirrors.set(name, mirrorText(name, mirror, id !== undefined));
+          const source = sourceFacts(each, stageId);
+          mirrors.set(name, mirrorText(name, mirror, id !== undefined, source));
         }
         for (const { router, statusesOf } of places) {
           const statuses = statusesOf(each);
@@ -157,6 +165,7 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
               router,
               pipeline_id: each.config.id,
               enabled: each.status.enabled,
+              ...state && { pipeline_state: state },
               stage_id: stage.id,
               stage_type: typeNameOf(stage.stageType),
               ...stageForm(ownEntry(statuses, stage.id) ?? idleStatus),
@@ -198,6 +207,7 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
         ["TROUBLE", (form) => troubleText(form, problems.open)],
       ], rows),
     below: [
+      ...stateLines(states),
       ...limitLines(forms, !isAlone),
       ...mirrors.values(),
       ...scheduleLines(forms, systemClock.nowMs()),

@@ -26,7 +26,7 @@ import type { Feeders, KeyOrigins, SinksBehind } from "./facts.ts";
 import type { Listener, RequestReport } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { TimeAnswer, TimeQuestion } from "../source/start_time.ts";
-import type { Cursors, LagMeter } from "./lag.ts";
+import type { Cursors, Lag, LagMeter } from "./lag.ts";
 import type { InputProgress } from "../source/input_progress.ts";
 import type { TargetKeys } from "./target_keys.ts";
 import type { Unread } from "./input.ts";
@@ -252,6 +252,12 @@ export interface Lifecycle<Options> {
     stage: StageContext,
     cursor: string | undefined,
   ): Promise<Unread | undefined>;
+  /** Measures a buffer whose pipeline is disabled, and changes nothing in it. Undefined if it does not exist. */
+  pausedLag?(
+    options: Options,
+    stage: StageContext,
+    cursors: Cursors,
+  ): Promise<Lag | undefined>;
   /** Describes the records that `remove` would destroy. `delete` then needs `--force`. A buffer with `keep` gets its reader's cursors. Without them, it describes its settled records too. */
   holds?(
     options: Options,

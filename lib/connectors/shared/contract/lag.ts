@@ -24,6 +24,8 @@ export interface Distance {
   readonly amount: number;
   /** Grows by each unit that the server gets. The host finds the age of the lag with it. */
   readonly end: number;
+  /** The age of the oldest part of the amount, if the server knows it. A buffer does. */
+  readonly ageMs?: number;
   readonly buffer?: Fill | undefined;
 }
 
@@ -41,7 +43,7 @@ export interface Lag {
   readonly unit: LagUnit | "";
   /** Why the source reads nothing more. */
   readonly ended?: string;
-  /** Time since a measurement first saw the oldest part of the amount. */
+  /** Time since a buffer stored the oldest part of the amount, or else since a measurement first saw it. */
   readonly ageMs: number;
   readonly buffer?: Fill;
 }

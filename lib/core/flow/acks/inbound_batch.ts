@@ -8,7 +8,7 @@
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
-import type { Histogram } from "../../monitoring/histogram.ts";
+import type { StageCounters } from "../counters.ts";
 import type { Budget, SourceAccount } from "./budget.ts";
 import type { Fence } from "./fence.ts";
 import { contentChecksum, noChecksum } from "../../../base/content_checksum.ts";
@@ -78,7 +78,7 @@ export interface Arrival {
   /** The source stages that got records of the batch. */
   readonly stages: readonly {
     readonly sourceId: string;
-    readonly latency: Histogram;
+    readonly counters: StageCounters;
   }[];
 }
 

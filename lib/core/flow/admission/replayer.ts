@@ -12,6 +12,7 @@ import { targetsOf } from "../../topology/route.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import { Outcome } from "../acks/inbound_batch.ts";
 import type { Passage } from "../acks/passage.ts";
+import type { StageCounters } from "../counters.ts";
 import { type Failure, stopping } from "../failure.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { WireError } from "../../../../proto/wire.ts";
@@ -78,6 +79,8 @@ interface Start {
 /** A replay without its record, which is in the batch. */
 interface Running extends Start, ReplayHistory {
   run: PipelineRun;
+  /** Those of the stage at which it has begun. */
+  readonly counters: StageCounters;
   slot: number;
   /** Undefined once the replay has its outcome. */
   resolve: ((outcome: ReplayOutcome | Promise<never>) => void) | undefined;
@@ -239,11 +242,15 @@ export class Replayer {
   }
 
   #end(running: Running, outcome: Outcome): void {
-    const { resolve, slot, run, refusal } = running;
+    const { resolve, slot, run, refusal, counters } = running;
     if (resolve === undefined) return;
     running.resolve = undefined;
     this.#context.replays.delete(slot);
     run.replays--;
+    if (outcome === Outcome.Accepted) {
+      counters.replayed++;
+      counters.settledMs = this.#context.ports.clock.monotonicMs();
+    }
     resolve(refusal ? Promise.reject(refusal) : outcomeOf(outcome, running));
   }
 }
@@ -277,6 +284,7 @@ function runningOf(
     cause,
     failure: undefined,
     run,
+    counters: run.stages[stage]!.counters,
     stage,
     hasPassed,
     slot: 0,

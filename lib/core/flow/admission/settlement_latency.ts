@@ -17,7 +17,7 @@ export function arrivalOf(
   const stages = [];
   for (const { sourceId, entries } of admitted) {
     for (const { run, stage } of entries) {
-      stages.push({ sourceId, latency: run.stages[stage]!.counters.latency });
+      stages.push({ sourceId, counters: run.stages[stage]!.counters });
     }
   }
   return { atMs, stages };
@@ -31,12 +31,15 @@ export function measureSettled(
 ): void {
   if (settled === 0 || batch.arrival === undefined) return;
   const { atMs, stages } = batch.arrival;
-  const ms = ports.clock.monotonicMs() - atMs;
+  const nowMs = ports.clock.monotonicMs();
+  const ms = nowMs - atMs;
   counters.latency.observe(ms, settled);
   const hasOneSource = stages[0]?.sourceId === stages.at(-1)?.sourceId;
   const bySource = hasOneSource ? undefined : settledBySource(batch);
-  for (const { sourceId, latency } of stages) {
-    latency.observe(ms, bySource ? bySource.get(sourceId) ?? 0 : settled);
+  for (const stage of stages) {
+    const count = bySource ? bySource.get(stage.sourceId) ?? 0 : settled;
+    stage.counters.latency.observe(ms, count);
+    if (count > 0) stage.counters.settledMs = nowMs;
   }
 }
 

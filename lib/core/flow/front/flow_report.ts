@@ -8,6 +8,7 @@ import { idleAdvice } from "../limit/limit_reason.ts";
 import { isHeldBack, limitsOf } from "../limit/limiting_stages.ts";
 import type { StageFacts } from "../limit/stage_facts.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
+import type { ReplicaFailure } from "../stages/failing_replicas.ts";
 import type { HeldRecord } from "../stages/held_record.ts";
 import type { StageRun } from "../stages/stage_run.ts";
 
@@ -38,6 +39,10 @@ export interface StageReport {
   /** As in StageCounters. */
   readonly latency: Histogram;
   readonly sent: ReadonlyMap<string, number> | undefined;
+  readonly replayed: number;
+  readonly settledMs: number;
+  /** Undefined if no replica fails. */
+  readonly failing?: readonly ReplicaFailure[] | undefined;
   /** Why the stage waits. Undefined if it does not wait. */
   readonly trouble: Failure | undefined;
   /** The oldest record that keeps failing. */
@@ -69,7 +74,7 @@ export function reportOf(
       const { id, index, kind } = stage.settings;
       const before = stages.get(id);
       const rests = !before && run.branches === 0 && !stage.trouble &&
-        !stage.awaitedQuota;
+        !stage.awaitedQuota && !hasFailingReplicas(stage);
       const report = rests
         ? restingReport(stage.counters, kind === "source")
         : sum(before, stage, facts[index], limits.get(index));
@@ -125,6 +130,8 @@ function restingReport(
     avgLatencyMs: counters.calls === 0 ? 0 : counters.callMs / counters.calls,
     latency: counters.latency,
     sent: counters.sent,
+    replayed: counters.replayed,
+    settledMs: counters.settledMs,
     trouble: undefined,
   };
 }
@@ -147,5 +154,11 @@ function sum(
     advice: before?.advice ?? (facts && idleAdvice(facts)),
     isHeldBack: before?.isHeldBack || facts && isHeldBack(facts),
     limit: before?.limit ?? limit,
+    failing: before?.failing ??
+      (hasFailingReplicas(stage) ? stage.failingReplicas : undefined),
   };
+}
+
+function hasFailingReplicas(stage: StageRun): boolean {
+  return stage.counters.errors > 0 && stage.failingReplicas.length > 0;
 }

@@ -351,7 +351,10 @@ export class BatchRun {
       return void batch.setAll(call.positions, RecordStatus.Open);
     }
     if (batch.refused > 0) return this.#failures.refused(call.sent, ended);
-    if (answer) this.#callee.service.succeeded(ended, call.positions.length);
+    if (answer) {
+      this.#callee.service.succeeded(ended, call.positions.length);
+      this.#callee.service.failing.passed(ended.instance);
+    }
     const { positions } = this.#calls.take();
     return this.#retries?.passed(positions);
   }

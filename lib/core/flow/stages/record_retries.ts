@@ -21,6 +21,7 @@ import {
   fateOf,
   type RecordFate,
 } from "./error_policy.ts";
+import type { ReplicaFailure } from "./failing_replicas.ts";
 import type { CallingBatch } from "./next_call.ts";
 import { blockedAt, stoppedAt } from "./record_reports.ts";
 import {
@@ -87,6 +88,11 @@ export class RecordRetries {
     this.refusal = hasReachedServer ? failure : undefined;
     stage.counters.errors++;
     noteError(stage, failureOf(error));
+    // A quota is no fault of a replica, and a consumer may leave.
+    if (hint !== "quota" && stage.hasTimeout) {
+      const isAway = cause === "away" || symptom === "timeout";
+      this.#noteReplica(call, { failure: failureOf(error), errors: 1, isAway });
+    }
     if (fateOf(cause, 0, stage.settings) === "wait" && symptom !== "cut") {
       return this.#wait(hint, error, failure, symptom, call);
     }
@@ -130,6 +136,12 @@ export class RecordRetries {
       return this.failed(refusal, call);
     }
     for (const at of failing) noteError(stage, batch.failures.get(at)!);
+    if (hasPassed) service.failing.passed(call.instance);
+    else if (sent.length > 0 && failing.length > 0) {
+      const failure = batch.failures.get(failing.at(-1)!)!;
+      const errors = failing.length;
+      this.#noteReplica(call, { failure, errors, isAway: false });
+    }
     // A function for whole batches gives its one error to each record.
     const isOfCall = !hasPassed && sent.length > 1 &&
       failed.length === sent.length &&
@@ -142,6 +154,13 @@ export class RecordRetries {
     if (!isOfCall) return this.#decide(failing, call);
     this.#planAgain([]);
     return this.#split(batch.failures.get(failed[0]!)!);
+  }
+
+  #noteReplica(
+    { instance: replica, timed: { endMs: atMs } }: ServiceCall,
+    facts: Omit<ReplicaFailure, "replica" | "atMs">,
+  ): void {
+    this.#calling.service.failing.failed({ ...facts, replica, atMs });
   }
 
   /** A consumer that leaves says nothing about a record, and neither does a lost connection between two routers. */

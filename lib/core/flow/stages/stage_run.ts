@@ -16,6 +16,7 @@ import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { DedupeRun } from "./dedupe_run.ts";
 import { loadOf, type StageFacts } from "../limit/stage_facts.ts";
 import type { BatchRun } from "./batch_run.ts";
+import type { ReplicaFailure } from "./failing_replicas.ts";
 import type { HeldRecord } from "./held_record.ts";
 import type { Lane } from "./lane.ts";
 import type { LaneQueue } from "./lane_queue.ts";
@@ -188,6 +189,10 @@ export class StageRun implements LaneStage {
 
   get awaitedQuota(): Failure | undefined {
     return this.#service?.awaitedQuota;
+  }
+
+  get failingReplicas(): readonly ReplicaFailure[] {
+    return this.#service?.failing.all ?? [];
   }
 
   /** True if the stage continues without its service, and waits for nothing else. */

@@ -24,6 +24,7 @@ import { Overflow } from "../scheduling/overflow.ts";
 import { Refusals } from "../scheduling/refusals.ts";
 import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";
 import { type NoCall, StageScheduler } from "../scheduling/scheduler.ts";
+import { FailingReplicas } from "./failing_replicas.ts";
 import { type CallRecords, fencedCall } from "./fenced_call.ts";
 import { KeptReplica } from "./kept_replica.ts";
 import { allowsOverlap, isByPartition, keepsPod } from "./lane_rules.ts";
@@ -74,6 +75,7 @@ export class StageService {
   readonly scheduler: StageScheduler;
   readonly refusals: Refusals = new Refusals();
   readonly isolation: Isolation = new Isolation();
+  readonly failing: FailingReplicas = new FailingReplicas();
   /** When the latest call has passed. */
   passedMs: number | undefined;
   /** Why the stage waits for its service. Undefined if calls succeed. */

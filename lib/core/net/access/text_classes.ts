@@ -63,6 +63,7 @@ const fields: Readonly<Record<TextClass, Fields>> = {
   },
   trouble: {
     "router.StageStatus": ["trouble"],
+    "sidecar.FailingReplica": ["trouble"],
     "trace.RecordPlace": ["reason"],
   },
   wait: { "router.TableStatus": ["waitsFor"] },
@@ -136,6 +137,7 @@ const fields: Readonly<Record<TextClass, Fields>> = {
     "router.TableStatus": ["name", "phase"],
     "router.TriggerResponse": ["stageIds"],
     "router.WayBack": ["release", "reason"],
+    "sidecar.FailingReplica": ["id"],
     "sidecar.GetActivityResponse": ["pipelines", "refusedSources"],
     "sidecar.RouterActivity": ["version", "rejected"],
     "sidecar.StageActivities": ["stages", "counts"],

@@ -102,7 +102,11 @@ export function nodesView({ nodes }: NodesView): Child {
     heading("Nodes", badge("calm", count(nodes.length))),
     table(nodes, (row) => row.id, [
       ["Node", ({ id }) => h("b", {}, `Router ${id}`)],
-      ["Role", ({ role }) => badge(role === "leader" ? "good" : "calm", role)],
+      [
+        "Role",
+        ({ role }) =>
+          role ? badge(role === "leader" ? "good" : "calm", role) : "–",
+      ],
       ["State", ({ status }) => status ? "up" : badge("bad", "no report")],
       ["Address", ({ address }) => address || "–"],
       ["Version", ({ status }) => status?.version ?? "–"],

@@ -149,7 +149,7 @@ function stageBox(
       : deadLetters > 0
       ? plural(deadLetters, "dead letter")
       : "");
-  const isWorking = !problem && (stage.rate > 0 || isLimit);
+  const isWorking = !problem && !stage.failure && (stage.rate > 0 || isLimit);
   const tone = stage.severity
     ? severityTones[stage.severity]
     : isWorking

@@ -12,6 +12,7 @@ import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import {
   ago,
+  causeFirst,
   count,
   duration,
   lag,
@@ -44,7 +45,7 @@ const figureColumns: readonly Column<
   Figures & { readonly lags: readonly Amount[] }
 >[] = [
   ["Rate", (row) => rate(row.rate), "number"],
-  ["Waiting", (row) => count(row.waiting), "number"],
+  ["In flight", (row) => count(row.waiting), "number"],
   ["Lag", ({ lags }) => lag(lags) || (lags.length > 0 ? "0" : "–"), "number"],
   ["Oldest", (row) => duration(row.oldestMs || null), "number"],
   ["Median", (row) => latency(row.p50Ms), "number"],
@@ -97,13 +98,13 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
   const { graph: shown, trend, sources, mirrors } = view;
   const { id: pipeline, stages } = shown;
   const selected = stages.find(({ id }) => id === live.route.stage);
-  const tables = mirrors.map((each) => mirror(each, nowMs));
+  const tables = mirrors.map((each) => mirror(each, shown, nowMs));
   const isPartial = shown.tablesLeftOut > 0;
   return [
     heading(pipeline, summary(shown), pauseButton(shown)),
     pauseOutcome(),
-    // The lag of a disabled pipeline is not measured.
-    shown.enabled && backlog(shown.lags, shown),
+    // Most sources of a paused pipeline have no known lag.
+    (shown.enabled || lag(shown.lags) !== "") && backlog(shown.lags, shown),
     isPartial && tables,
     h(
       "section.card",
@@ -164,12 +165,19 @@ const phaseTones = {
   queued: "calm",
   copying: "warn",
   following: "good",
+  paused: "calm",
+  unknown: "warn",
 } as const;
 
 function mirror(
   { stageId, atMs, heldBytes, tables }: MirrorRow,
+  { activity }: PipelineRow,
   nowMs: number,
 ): Child {
+  // A source follows its tables also while no change gets to the target.
+  const stands = activity === "waiting" || activity === "held up";
+  const toneOf = (phase: keyof typeof phaseTones) =>
+    phase === "following" && stands ? "calm" : phaseTones[phase];
   return [
     h(
       "div.bar",
@@ -184,7 +192,7 @@ function mirror(
     ),
     table(tables.rows, (row) => row.name, [
       ["Table", (row) => row.name],
-      ["Phase", ({ phase }) => badge(phaseTones[phase], phase)],
+      ["Phase", ({ phase }) => badge(toneOf(phase), phase)],
       [
         "Rows copied",
         (row) => row.phase === "copying" ? count(row.rowsCopied) : "–",
@@ -224,13 +232,17 @@ function stateOf(row: PipelineRow): Child {
   return [
     severity && [badge(severityTones[severity], words), " "],
     activity && badge(tone, activity),
+    row.tablesToCopy > 0 &&
+    [" ", badge("warn", `${plural(row.tablesToCopy, "table")} to copy`)],
     row.rejected > 0 &&
     [" ", badge("warn", `${plural(row.rejected, "record")} rejected`)],
   ];
 }
 
-function activityText({ activity, waiting }: PipelineRow): string {
-  return activity === "paused" && waiting > 0
+function activityText({ activity, waiting, lags }: PipelineRow): string {
+  if (activity !== "paused") return activity;
+  if (lag(lags) !== "") return `paused, behind by ${lag(lags)}`;
+  return waiting > 0
     ? `paused with ${plural(waiting, "record")} in flight`
     : activity;
 }
@@ -241,8 +253,9 @@ function backlog(
 ): Child {
   const behind = lag(lags);
   const facts = [
-    behind && `Behind by ${behind} at the sources.`,
-    waiting > 0 && `${plural(waiting, "record")} in flight.`,
+    behind
+      ? `Behind by ${behind}, counting all that is not settled.`
+      : waiting > 0 && `${plural(waiting, "record")} in flight.`,
     oldestMs > 0 && `The oldest record has waited ${duration(oldestMs)}.`,
   ];
   return h(
@@ -255,9 +268,9 @@ function backlog(
 function fillText(fill: PipelineGraph["bufferFill"]): string {
   if (fill?.oldestMs === undefined) return "";
   const since = new Date(fill.oldestMs).toLocaleString();
-  return `: ${size(fill.bytes)} of ${
-    size(fill.capacityBytes)
-  }, back to ${since}`;
+  const held = `${size(fill.bytes)} of ${size(fill.capacityBytes)}`;
+  const waiting = size(fill.waitingBytes);
+  return `: ${held}, back to ${since}, with ${waiting} not settled`;
 }
 
 function summary(shown: PipelineGraph): Child {
@@ -282,7 +295,7 @@ function summary(shown: PipelineGraph): Child {
 
 /** Why the pipeline is no faster. Its problems are in the banner. */
 function bottlenecks({ stages }: PipelineGraph): Child {
-  return stages.map(({ id, troubles, limits }) => [
+  return stages.map(({ id, troubles, limits, failure }) => [
     limits.map(({ reason, places }) =>
       notice(
         "calm",
@@ -291,7 +304,13 @@ function bottlenecks({ stages }: PipelineGraph): Child {
         h("span.dim", {}, ` (${places.join(", ")})`),
       )
     ),
-    troubles.length + limits.length === 0 && isCause(id, stages) &&
+    failure && troubles.length === 0 &&
+    notice(
+      "warn",
+      h("b", {}, `The calls of stage ${id} fail: `),
+      causeFirst(failure),
+    ),
+    !failure && troubles.length + limits.length === 0 && isCause(id, stages) &&
     notice(
       "calm",
       h("b", {}, `Records wait for stage ${id}. `),

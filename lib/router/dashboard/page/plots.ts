@@ -1,6 +1,6 @@
 /** Draws rate, backlog, age and latency over time. The pointer selects the same moment in all plots. */
 import type { Point, Trend } from "../types.ts";
-import { changed } from "./connection.ts";
+import { changed, live } from "./connection.ts";
 import { h, svg } from "./dom.ts";
 import {
   count,
@@ -40,11 +40,11 @@ export function plots(trend: Trend, nowMs: number, isCall = false): Element {
   const timeline = timelineOf(trend, nowMs);
   const all: Plot[] = [
     {
-      title: isCall ? "Records processed" : "Records taken in",
+      title: `Records ${isCall ? "processed" : "settled"}${windowText()}`,
       field: "rate",
       format: rate,
     },
-    { title: "Records waiting", field: "waiting", format: count },
+    { title: "Records in flight", field: "waiting", format: count },
     { title: "Oldest record", field: "oldestMs", format: duration },
     {
       title: isCall ? "Duration of calls" : "Arrival to settlement",
@@ -53,6 +53,13 @@ export function plots(trend: Trend, nowMs: number, isCall = false): Element {
     },
   ];
   return h("div.plots", {}, all.map((each) => plot(each, timeline)));
+}
+
+/** The time over which each rate of the page is counted. */
+function windowText(): string {
+  const { rateWindowMs } = live.frame!;
+  const isPresent = pointer === undefined && rateWindowMs > 0;
+  return isPresent ? `, last ${duration(rateWindowMs)}` : "";
 }
 
 function timelineOf(trend: Trend, nowMs: number): Timeline {

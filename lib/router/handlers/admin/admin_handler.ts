@@ -20,6 +20,7 @@ import type { ReplicatedState } from "../../../core/cluster/consensus/replicated
 import type { CallContext, Handlers } from "../../../core/net/rpc/handler.ts";
 import { configOf, storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { ClusterLags } from "../../status/cluster_lags.ts";
+import { progressOf } from "../../status/pipeline_progress.ts";
 import { mirrorStatuses } from "../../hosting/stages/copy_reports.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
@@ -61,7 +62,7 @@ export interface PipelineActivity {
     pipelineId: string,
     reach?: Reach,
   ): Promise<Record<string, MessageInit<StageStatus>>>;
-  /** The lag of all sources in the whole cluster. */
+  /** The lag of all sources in the whole cluster, and the reports of all processes. */
   lags(signal: AbortSignal): Promise<ClusterLags>;
   /** The number of dead letters that this node stores, by stage id. */
   deadLetters(pipelineId: string): Record<string, bigint>;
@@ -332,6 +333,10 @@ export class AdminHandler implements AdminHandlers {
       ...this.#activity.leaseCounts?.(),
       lags: Object.fromEntries(cluster?.lags.get(pipelineId) ?? []),
       lagWarnings: cluster?.warnings,
+      ...cluster &&
+        {
+          progress: progressOf(pipeline, cluster, cluster.lags.get(pipelineId)),
+        },
       ...includeSidecars && {
         sidecarStatuses: await this.#activity.sidecarStatuses(
           pipelineId,

@@ -68,14 +68,17 @@ export class AddressDirectory {
       selected = { service: this.#open(role, selector), set };
       this.#selected.set(selector, selected);
     }
-    const { healthy, tokens: { hide } } = selected.service;
+    const { service } = selected;
+    const { healthy } = service;
     if (healthy && healthy !== selected.links) {
       selected.links = healthy;
       // Such a service keeps state for each key, which another pod behind its address would lack.
       if (selector.loadBalance === "consistent_hash") {
         for (const link of healthy) link.pin();
       }
-      selected.set.set(healthy.map((link) => this.#replica(role, link, hide)));
+      selected.set.set(
+        healthy.map((link) => this.#replica(role, link, service)),
+      );
     }
     return selected;
   }
@@ -101,10 +104,12 @@ export class AddressDirectory {
     return service;
   }
 
-  #replica(role: Role, link: Link, hide: Replica["hide"]): Replica {
+  #replica(role: Role, link: Link, service: AddressedService): Replica {
     const { url: id, incarnation, call } = link;
+    const { hide } = service.tokens;
+    const isListed = (): boolean => service.healthy?.includes(link) === true;
     const replica = this.#replicas.get(link) ??
-      new Replica({ id, role, incarnation, call, hide });
+      new Replica({ id, role, incarnation, call, hide, isListed });
     this.#replicas.set(link, replica);
     return replica;
   }

@@ -102,7 +102,8 @@ export class SourceLags {
     yield {
       name: "conveyor_source_lag_seconds",
       kind: "gauge",
-      help: "Time since the oldest part of a source's lag was first seen.",
+      help:
+        "Time since the oldest part of a source's lag was first seen, or was stored in a buffer.",
       samples: known.map(({ pipelineId: pipeline, stageId: stage, lag }) => ({
         labels: { pipeline, stage },
         value: Number(lag!.ageMs) / 1_000,

@@ -244,6 +244,11 @@ export class DriverHost implements DriverCalls {
     return held && hide(held);
   }
 
+  async pausedLag(cursors: readonly string[]): Promise<Lag | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.pausedLag?.(options, stage, new Map(cursors.entries()));
+  }
+
   async remove(): Promise<string | undefined> {
     const { driver, options, stage, hide } = this.#loaded;
     const warning = await driver.remove?.(options, stage);

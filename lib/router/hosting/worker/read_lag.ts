@@ -109,7 +109,8 @@ export class ReadLag {
         if (watch?.last && watch.last !== "gap") watch.last = "idle";
       }
     }
-    const ageMs = this.#age.add(distance, systemClock.monotonicMs());
+    const seenMs = this.#age.add(distance, systemClock.monotonicMs());
+    const ageMs = Math.max(seenMs, distance.ageMs ?? 0);
     const { amount, buffer } = distance;
     return {
       amount,

@@ -205,6 +205,7 @@ export interface DriverCalls {
   unread(sourceId: string, signal: AbortSignal): Promise<Unread | undefined>;
   /** `cursors` are by partition. */
   holds(cursors?: readonly string[]): Promise<string | undefined>;
+  pausedLag(cursors: readonly string[]): Promise<Lag | undefined>;
   remove(): Promise<string | undefined>;
   write(request: WriteRequest, signal: AbortSignal): Promise<WriteAnswer>;
   /** For a sink that works between its writes. `finish` resolves when that work is done. */

@@ -26,7 +26,10 @@ async function assertTrue(day: WatchedFlow): Promise<number> {
       [day.written(id), day.letters(id), day.rejected(source)],
       id,
     );
-    if (day.quietMs(source) > 80_000) assertEquals(graph.rate, 0, id);
+    if (day.calmMs(id) > 12_000) {
+      assertEquals(graph.rate, 0, id);
+      assert(!["flowing", "behind"].includes(graph.activity), graph.activity);
+    }
     if (day.waitedMs(source) < 30_000) continue;
     longWaits++;
     assert(!isGreen(await day.frame("")), `the overview is green for ${id}`);

@@ -1,4 +1,5 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
+import { RateWindow } from "../../../../lib/router/dashboard/rate.ts";
 import type { Pipeline, Sidecar } from "../../../../proto/messages/state.ts";
 import {
   shownPipelines,
@@ -58,7 +59,9 @@ Deno.test("shownSurvey() has only the team's letters and warnings, and the sum o
   for (const [id, n] of Object.entries({ shop: 1, "shop-2": 2, zebra: 40 })) {
     const series = new PipelineTraffic(true);
     series.addFinished(n, []);
-    series.endSurvey(1);
+    const window = new RateWindow();
+    window.add(1);
+    series.endSurvey(window);
     series.addWaiting(n, n);
     series.addLag({ amount: n, unit: "bytes" }, 0);
     series.addPoint(5, 1);

@@ -22,13 +22,14 @@ Deno.test("Traffic sums processes, and has no spike when one joins, leaves or re
   const traffic = new Traffic(() => stages);
   const surveys: [reports: Record<string, Report>, rate: number][] = [
     [{ a: {} }, 0],
-    [{ a: report(20), b: report(9_000) }, 10],
-    [{ a: report(40), b: report(9_040) }, 30],
-    [{ a: report(60) }, 10],
-    [{ a: report(4), b: report(20_000) }, 2],
+    [{ a: report(20), b: report(9_000) }, 2],
+    [{ a: report(40), b: report(9_040) }, 6],
+    [{ a: report(60) }, 2],
+    [{ a: report(4), b: report(20_000) }, 0.4],
   ];
   for (const [at, [reports, rate]] of surveys.entries()) {
-    traffic.add(new Map(Object.entries(reports)), at, 2);
+    // Each survey fills the window of a rate.
+    traffic.add(new Map(Object.entries(reports)), at, 10);
     const source = traffic.pipelines.get("p")?.stages.get("in");
     assertEquals(traffic.cluster.figures.rate, rate);
     assertEquals(source?.edgeRates.get("constructor")?.perSecond ?? 0, rate);

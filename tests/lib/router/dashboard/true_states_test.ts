@@ -153,3 +153,114 @@ Deno.test("one record every 5 s flows at 0.2 a second", async () => {
   await day.pass(12_000);
   assertEquals((await pageOf(day, "archive")).graph.activity, "idle");
 });
+
+/** Pushes this many records in each second. */
+async function feed(day: WatchedFlow, perSecond: number, seconds: number) {
+  for (let second = 0; second < seconds; second++) {
+    day.push("orders", perSecond);
+    await day.pass(1_000);
+  }
+}
+
+async function figuresOf(day: WatchedFlow) {
+  const { activity, rate, edges } = (await pageOf(day, "archive")).graph;
+  return [activity, rate, edges[0]!.rate];
+}
+
+async function healthOf(day: WatchedFlow): Promise<Record<string, string>> {
+  const { view } = await day.frame("view=services");
+  assert(view.kind === "services");
+  const sinks = view.services.rows.filter(({ type }) => type === "sink");
+  return Object.fromEntries(sinks.map(({ id, health }) => [id, health]));
+}
+
+for (const mood of ["down", "hangs"] as const) {
+  Deno.test(`a pipeline that takes records waits for its sink (${mood})`, async () => {
+    await using day = await WatchedFlow.start({ archive: "orders" });
+    day.moods.set("archive", mood);
+    for (let survey = 0; survey < 8; survey++) {
+      await feed(day, 8, 2);
+      assertEquals(await figuresOf(day), ["waiting", 0, 0]);
+    }
+  });
+}
+
+Deno.test("a replay flows", async () => {
+  await using day = await WatchedFlow.start({ archive: "orders" });
+  day.moods.set("archive", "refuses");
+  await feed(day, 50, 1);
+  await day.pass(21_000);
+  day.moods.clear();
+  day.replay("archive");
+  await day.pass(4_000);
+  assertEquals(day.written("archive"), 50);
+  assertEquals(await figuresOf(day), ["flowing", 5, 5]);
+  await day.pass(12_000);
+  assertEquals(await figuresOf(day), ["idle", 0, 0]);
+});
+
+Deno.test("the rate after a pause is that of the producer", async () => {
+  await using day = await WatchedFlow.start({ archive: "orders" });
+  await feed(day, 8, 20);
+  await day.setEnabled("archive", false);
+  await day.pass(40_000);
+  await day.setEnabled("archive", true);
+  await feed(day, 8, 10);
+  assertEquals(await figuresOf(day), ["flowing", 8, 8]);
+  assertEquals((await day.frame("")).rateWindowMs, 10_000);
+  await day.pass(12_000);
+  assertEquals(await figuresOf(day), ["idle", 0, 0]);
+});
+
+Deno.test("a search has the figures of the pipelines that it finds", async () => {
+  await using day = await WatchedFlow.start({
+    archive: "orders",
+    visits: "clicks",
+  });
+  day.moods.set("archive", "down");
+  await feed(day, 8, 2);
+  const waitingIn = async (search: string) => {
+    const { view } = await day.frame(search);
+    assert(view.kind === "overview");
+    return view.trend.now.waiting;
+  };
+  assertEquals(await waitingIn("find=visits"), 0);
+  assertEquals(await waitingIn("find=archive"), 16);
+});
+
+Deno.test("a service that refuses each record is in trouble until one passes", async () => {
+  await using day = await WatchedFlow.start({ archive: "orders" });
+  await day.register("archive");
+  day.moods.set("archive", "refuses");
+  await feed(day, 1, 1);
+  await day.pass(1_000);
+  assertEquals(await healthOf(day), { "archive-1": "healthy" });
+  await feed(day, 8, 4);
+  assertEquals(await healthOf(day), { "archive-1": "in trouble" });
+  const { stages } = (await pageOf(day, "archive")).graph;
+  assertStringIncludes(stages[1]!.failure, "INVALID_ARGUMENT");
+
+  await day.pass(62_000);
+  assertEquals(await healthOf(day), { "archive-1": "unknown" });
+  assertEquals((await pageOf(day, "archive")).graph.stages[1]!.failure, "");
+  day.moods.clear();
+  await feed(day, 1, 2);
+  assertEquals(await healthOf(day), { "archive-1": "healthy" });
+});
+
+Deno.test("of two replicas, only the unavailable one is in trouble", async () => {
+  await using day = await WatchedFlow.start({ archive: "orders" });
+  await day.register("archive");
+  await day.addReplica("archive");
+  day.moods.set("archive-2", "down");
+  for (let survey = 0; survey < 40; survey++) {
+    await feed(day, 8, 2);
+    assertEquals(await healthOf(day), {
+      "archive-1": "healthy",
+      "archive-2": "in trouble",
+    });
+  }
+  day.moods.clear();
+  await feed(day, 8, 60);
+  assertEquals((await healthOf(day))["archive-2"], "healthy");
+});
