@@ -76,16 +76,32 @@ export const pullMutants: readonly Mutant[] = [{
   ...atStop,
   edits: [{
     file: "lib/core/pull/stored_trail.ts",
-    from: "`${reset} ${read}`",
-    to: "read",
+    from: "`${reset} ${rewindId} ${read}`",
+    to: "`${rewindId} ${read}`",
   }],
 }, {
   name: "pulls: a rewind for one sink settles a record for the others",
   job: "lib/core/flow/acks/read_trail",
   edits: [{
-    file: "lib/core/flow/acks/read_trail.ts",
-    from: "earlier.isCut = true",
-    to: "void earlier",
+    file: "lib/core/flow/acks/trail_rounds.ts",
+    from: "ids === undefined) return passage",
+    to: 'ids === undefined || passage === "settled") return passage',
+  }],
+}, {
+  name: "pulls: a sink skips the records that its reset has not reached",
+  job: "lib/core/flow/acks/read_trail",
+  edits: [{
+    file: "lib/core/flow/acks/trail_rounds.ts",
+    from: ".map((it) => withoutSinks(it, ids, sinks))",
+    to: "",
+  }],
+}, {
+  name: "pulls: a sink skips records after a reset of a stopped read",
+  job: "integration/pipelines/clean_rewinds",
+  edits: [{
+    file: "lib/core/pull/stored_trail.ts",
+    from: "return this.#takeRewinds(mark, id);",
+    to: "return;",
   }],
 }, {
   name: "pulls: a failed source waits for a sink that is down",

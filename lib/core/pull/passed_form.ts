@@ -4,7 +4,7 @@
  * and the number of its passage in 2. Number 0 means none, 1 means settled, and the others count in `passages`.
  */
 import type { Passage } from "../flow/acks/passage.ts";
-import type { PassedRecords } from "../flow/acks/read_trail.ts";
+import type { PassedRecords } from "../flow/acks/trail_rounds.ts";
 
 /** Records that the cluster stores for the next read of a partition, and the size of their passages. Later records come again. */
 export const passedRecordsMax = 115_000;

@@ -1,12 +1,14 @@
 /**
  * Hands the trail of a read to the next read of its partition, on any router. It is a checkpoint beside the cursor,
- * which a read can ignore at the price of repeats. It counts for one read only, and not after a reset or a deletion.
+ * which a read can ignore at the price of repeats. It counts for one read only, and not after a deletion or a reset
+ * for all sinks.
  */
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { withTimeout } from "../../base/pause.ts";
 import type { ReplicatedState } from "../cluster/consensus/replicated_state.ts";
 import type { Fence } from "../flow/acks/fence.ts";
+import type { Rewound } from "../flow/acks/inbound_batch.ts";
 import { ReadTrail } from "../flow/acks/read_trail.ts";
 import { decodePassed, encodePassed } from "./passed_form.ts";
 import type { Assignment } from "./stored_assignment.ts";
@@ -19,8 +21,10 @@ const trailEnding = /\/[^/]*\/\d+\/passed\/$/;
 
 /** Names the stored cursor of a partition. */
 export interface CursorMark {
-  /** Changes with each reset, and with the deletion of the pipeline. */
+  /** Changes when a reset replaces the cursor, and with the deletion of the pipeline. */
   readonly reset: string;
+  /** The stored requests to rewind the cursor, the oldest first. Their ids count from 1. */
+  readonly rewinds: readonly { id: number; sinks?: Rewound["sinks"] }[];
   /** Changes with each read that sends a record. */
   readonly read: string;
 }
@@ -54,9 +58,14 @@ export class StoredTrail {
     const mark = this.#mark = markOf(this.#assignment);
     const { checkpointId, data } = state.checkpoints.get(this.#key) ?? {};
     if (checkpointId !== trailCheckpointId || !data?.length) return;
-    const left = decodePassed(data, textOf(mark));
-    if (left) this.trail.inherit(left);
     this.#hasInherited = true;
+    // Requests to rewind can have followed the trail.
+    for (const id of [...mark.rewinds.map(({ id }) => id - 1), lastId(mark)]) {
+      const left = decodePassed(data, textOf(mark, id));
+      if (left === undefined) continue;
+      this.trail.inherit(left);
+      return this.#takeRewinds(mark, id);
+    }
   }
 
   /** The read has sent a record, so the stored trail only takes room. */
@@ -68,9 +77,10 @@ export class StoredTrail {
 
   /** The read goes on after a reset for some sinks, which must get the records again. */
   rewound(): void {
-    this.trail.cut();
-    const { reset } = this.#parts.markOf(this.#assignment);
-    this.#mark &&= { ...this.#mark, reset };
+    if (this.#mark === undefined) return;
+    const mark = this.#parts.markOf(this.#assignment);
+    this.#takeRewinds(mark, lastId(this.#mark));
+    this.#mark = { ...this.#mark, rewinds: mark.rewinds };
   }
 
   /** Only the first call stores. Never rejects. */
@@ -80,14 +90,21 @@ export class StoredTrail {
     return this.#writes;
   }
 
+  #takeRewinds({ rewinds }: CursorMark, afterId: number): void {
+    for (const { id, sinks } of rewinds) {
+      if (id > afterId) this.trail.reset({ id, sinks });
+    }
+  }
+
   #storeOnce(): void {
+    this.rewound();
     const mark = this.#parts.markOf(this.#assignment), before = this.#mark;
     if (before?.reset !== mark.reset || before.read === mark.read) return;
     // The repair of a late write needs the newer records once more.
     if (this.#fence.watches.size > 0 || this.#fence.lease.leftMs() <= 0) return;
     const passed = this.trail.passed();
     if (passed.prints.length > 0) {
-      this.#write(encodePassed(textOf(mark), passed));
+      this.#write(encodePassed(textOf(mark, lastId(mark)), passed));
     }
   }
 
@@ -138,6 +155,10 @@ function saveTrail(
   );
 }
 
-function textOf({ reset, read }: CursorMark): string {
-  return `${reset} ${read}`;
+function lastId({ rewinds }: CursorMark): number {
+  return rewinds.at(-1)?.id ?? 0;
+}
+
+function textOf({ reset, read }: CursorMark, rewindId: number): string {
+  return `${reset} ${rewindId} ${read}`;
 }

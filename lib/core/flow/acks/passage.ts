@@ -7,7 +7,7 @@ import {
 } from "../../topology/places.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 
-/** Either the record was settled, or it has these receipts. Each is the `stageName` and the mark of a part. */
+/** Either the record was settled, or it has these receipts. Each is the `stageName` and the mark of a part, or of all parts. */
 export type Passage = "settled" | ReadonlySet<string>;
 
 interface StageNaming {
@@ -35,6 +35,19 @@ export function stageNameIn(receipt: string): string {
   return receipt.split(" ").slice(0, -2).join(" ");
 }
 
+/** What the passage says about these stages. Undefined if they have given no receipt. */
+export function receiptsAt(
+  passage: Passage | undefined,
+  places: readonly StagePlace[],
+): ReadonlySet<string> | undefined {
+  if (passage === undefined) return undefined;
+  const names = places.map(stageName);
+  const receipts = passage === "settled"
+    ? places.map(receiptOfAllParts)
+    : [...passage].filter((it) => names.includes(stageNameIn(it)));
+  return receipts.length > 0 ? new Set(receipts) : undefined;
+}
+
 /** True if the stage has confirmed record `i`, or has stored it as a dead letter. */
 export function skipsStage(
   passage: Passage | undefined,
@@ -44,7 +57,12 @@ export function skipsStage(
 ): boolean {
   if (passage === undefined || passage === "settled") return false;
   const marks = { part: buffer.partOf(i), lineage: buffer.lineageOf(i) };
-  return passage.has(receiptText(place, marks));
+  return passage.has(receiptText(place, marks)) ||
+    passage.has(receiptOfAllParts(place));
+}
+
+function receiptOfAllParts(place: StagePlace): string {
+  return `${stageName(place)} part all`;
 }
 
 function namingOf(place: StagePlace): StageNaming {

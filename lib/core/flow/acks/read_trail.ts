@@ -8,9 +8,13 @@
  * The next read skips only while it brings the same records in the same order. After another record, it repeats all.
  * Otherwise a repeated old value could replace a skipped new one.
  */
-import { placesIn } from "../../topology/places.ts";
+import {
+  isSinkPlace,
+  placesIn,
+  type StagePlace,
+} from "../../topology/places.ts";
 import type { CompiledPipeline } from "../../topology/types.ts";
-import { type InboundBatch, Outcome } from "./inbound_batch.ts";
+import { type InboundBatch, Outcome, type Rewound } from "./inbound_batch.ts";
 import {
   type Passage,
   receiptText,
@@ -19,12 +23,13 @@ import {
 } from "./passage.ts";
 import type { Receipts } from "./receipts.ts";
 import { printsOf } from "./record_print.ts";
-
-/** Records in the order of their source. */
-export interface PassedRecords {
-  readonly prints: readonly number[];
-  readonly passages: readonly (Passage | undefined)[];
-}
+import {
+  nonePassed as none,
+  type PassedRecords,
+  type Round,
+  withoutSinks,
+  withRound,
+} from "./trail_rounds.ts";
 
 /** Batches without gaps. `batch` is set while it is open, and then it is the only one. */
 interface Stretch {
@@ -33,9 +38,13 @@ interface Stretch {
   passages: (Passage | undefined)[];
   /** True if the later records must come again. */
   isCut: boolean;
+  /** The id of the reset that has begun its round. */
+  readonly round: number | undefined;
+  /** The ids of the only sinks that get its records. */
+  readonly chosen: readonly string[] | undefined;
+  /** The id of the latest reset for some sinks that came after its records. */
+  resetId: number;
 }
-
-const none: PassedRecords = { prints: [], passages: [] };
 
 export class ReadTrail {
   /** The oldest first. */
@@ -49,6 +58,14 @@ export class ReadTrail {
   #isRefused = false;
   /** Of the latest batch that a rewind has brought. */
   #rewindId: number | undefined;
+  /** The sinks that a reset has named, each with the id of its latest reset. */
+  readonly #resets: Map<string, number> = new Map();
+  /** For each sink, the id of the latest reset that has brought it a batch. */
+  readonly #served: Map<string, number> = new Map();
+  /** The ids of the sinks that skip nothing of `#left`. */
+  readonly #reopened: Set<string> = new Set();
+  /** Of the latest batch. */
+  #pipelines: readonly CompiledPipeline[] = [];
 
   /** Call this before the first batch. */
   inherit(left: PassedRecords): void {
@@ -65,15 +82,20 @@ export class ReadTrail {
     this.#receipts = receipts;
     // A mirror drops repeats by itself, and must see whole transactions.
     if (pipelines.some(hasMirror)) return this.cut();
-    if (batch.rewound && batch.rewound.id !== this.#rewindId) {
-      this.#rewindId = batch.rewound.id;
-      // An earlier record can come again for some sinks. Once that is settled, the others may still lack it.
-      for (const earlier of this.#stretches) earlier.isCut = true;
-    }
-    const stretch = { batch, prints: [], passages: [], isCut: false };
+    this.#pipelines = pipelines;
+    if (batch.rewound) this.#noteRewound(batch.rewound);
+    const stretch = {
+      batch,
+      prints: [],
+      passages: [],
+      isCut: false,
+      round: this.#rewindId,
+      chosen: batch.rewound?.sinks,
+      resetId: 0,
+    };
     this.#stretches.push(stretch);
     this.#open.set(batch, stretch);
-    if (this.#left !== none) batch.passages = this.#recognise(batch, pipelines);
+    if (this.#left !== none) batch.passages = this.#recognise(batch);
   }
 
   /** Notes new outcomes. They move the cursor if they are `reported` to the source. */
@@ -102,39 +124,98 @@ export class ReadTrail {
     for (const stretch of this.#stretches) stretch.isCut = true;
   }
 
-  /** Empty if the next read has nothing to skip. */
-  passed(): PassedRecords {
-    const parts: PassedRecords[] = [];
-    const rest = {
-      prints: this.#left.prints.slice(this.#next),
-      passages: this.#left.passages.slice(this.#next),
-    };
-    for (const stretch of this.#stretches) {
-      if (stretch.batch) this.#fill(stretch, stretch.batch);
-      if (stretch.isCut) break;
-      parts.push(stretch);
+  /** A reset sends the records again to the sinks with these ids, or to all. Its batches can come before this call. */
+  reset({ id, sinks }: Pick<Rewound, "id" | "sinks">): void {
+    if (sinks === undefined) return this.cut();
+    for (const stretch of this.#stretches) stretch.resetId = id;
+    for (const sink of sinks) {
+      this.#resets.set(sink, id);
+      this.#reopened.add(sink);
     }
-    if (parts.length === this.#stretches.length) parts.push(rest);
-    const passages = parts.flatMap((it) => it.passages);
-    passages.length = passages.findLastIndex((it) => it !== undefined) + 1;
-    const prints = parts.flatMap((it) => it.prints).slice(0, passages.length);
-    return { prints, passages };
   }
 
-  #recognise(
-    batch: InboundBatch,
-    pipelines: readonly CompiledPipeline[],
-  ): InboundBatch["passages"] {
-    const left = this.#left;
+  /** Empty if the next read has nothing to skip. */
+  passed(): PassedRecords {
+    const all = this.#merged();
+    const last = all.passages.findLastIndex((it) => it !== undefined);
+    return {
+      prints: all.prints.slice(0, last + 1),
+      passages: all.passages.slice(0, last + 1),
+    };
+  }
+
+  #merged(): PassedRecords {
+    const stretches = this.#stretches;
+    for (const it of stretches) if (it.batch) this.#fill(it, it.batch);
+    const [first = [], ...later] = Map.groupBy(stretches, (it) => it.round)
+      .values();
+    const cut = stretches.findIndex((it) => it.isCut);
+    if (cut >= 0 && later.length > 0) return none;
+    const own = later.reduce<PassedRecords | undefined>(
+      (earlier, it) => earlier && withRound(earlier, roundOf(it), this.#sinks),
+      roundOf(cut < 0 ? first : first.slice(0, cut)),
+    );
+    if (own === undefined) return none;
+    const from = cut < 0 ? this.#next ?? 0 : Infinity;
+    return {
+      prints: own.prints.concat(this.#left.prints.slice(from)),
+      passages: this.#without(own.passages, this.#unserved)
+        .concat(this.#leftPassages(from)),
+    };
+  }
+
+  get #sinks(): StagePlace[] {
+    return this.#pipelines.flatMap(placesIn).filter(isSinkPlace);
+  }
+
+  /** The ids of the sinks whose reset covers records of the trail, and has brought them no batch yet. */
+  get #unserved(): string[] {
+    const resetId = this.#stretches[0]?.resetId ?? 0;
+    return [...this.#resets]
+      .filter(([sink, id]) =>
+        id <= resetId && id > (this.#served.get(sink) ?? 0)
+      )
+      .map(([sink]) => sink);
+  }
+
+  #noteRewound({ id, sinks }: Rewound): void {
+    for (const sink of sinks ?? []) this.#served.set(sink, id);
+    if (id !== this.#rewindId && sinks === undefined) {
+      for (const earlier of this.#stretches) earlier.isCut = true;
+    }
+    this.#rewindId = id;
+  }
+
+  #recognise(batch: InboundBatch): InboundBatch["passages"] {
+    const left = this.#left, chosen = batch.rewound?.sinks;
     const prints = printsOf(batch.view.serialized(), batch.count);
-    const from = this.#next ?? startIn(left, prints[0]!, pipelines);
+    const from = this.#next ?? startIn(left, prints[0]!, this.#pipelines);
     const other = from < 0
       ? 0
       : prints.findIndex((print, at) => print !== left.prints[from + at]);
     const count = other < 0 ? batch.count : other;
-    this.#next = from + count;
-    if (other >= 0) this.#left = none;
-    return count > 0 ? left.passages.slice(from, from + count) : undefined;
+    const passages = this.#leftPassages(from, from + count);
+    if (from >= 0) this.#next = from + count;
+    if (other >= 0) {
+      // Another record disturbs the order only at the sinks that get it.
+      for (const sink of chosen ?? []) this.#reopened.add(sink);
+      if (chosen === undefined) this.#left = none;
+    }
+    return count > 0 ? passages : undefined;
+  }
+
+  #leftPassages(from: number, to?: number): PassedRecords["passages"] {
+    const passages = this.#left.passages.slice(from, to);
+    return this.#without(passages, [...this.#reopened]);
+  }
+
+  #without(
+    passages: PassedRecords["passages"],
+    ids: readonly string[],
+  ): PassedRecords["passages"] {
+    if (ids.length === 0) return passages;
+    const sinks = this.#sinks;
+    return passages.map((it) => withoutSinks(it, ids, sinks));
   }
 
   #fill(stretch: Stretch, batch: InboundBatch): void {
@@ -161,13 +242,27 @@ export class ReadTrail {
     const stretches = this.#stretches;
     for (const index of [at, at - 1]) {
       const [first, second] = [stretches[index], stretches[index + 1]];
-      if (!first || !second || first.batch || second.batch) continue;
+      if (!first || !second || !canJoin(first, second)) continue;
       for (const print of second.prints) first.prints.push(print);
       for (const passage of second.passages) first.passages.push(passage);
       first.isCut ||= second.isCut;
+      first.resetId = Math.max(first.resetId, second.resetId);
       stretches.splice(index + 1, 1);
     }
   }
+}
+
+function canJoin(first: Stretch, second: Stretch): boolean {
+  return !first.batch && !second.batch && first.round === second.round &&
+    first.chosen?.join() === second.chosen?.join();
+}
+
+function roundOf(stretches: readonly Stretch[]): Round {
+  return {
+    prints: stretches.flatMap((it) => it.prints),
+    passages: stretches.flatMap((it) => it.passages),
+    chosen: stretches.flatMap((it) => it.prints.map(() => it.chosen)),
+  };
 }
 
 /** The index of the first record of a read, or -1 if nothing may be skipped. */

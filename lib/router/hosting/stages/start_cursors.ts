@@ -65,10 +65,10 @@ export function cursorMark(
 ): CursorMark {
   const saved = storedCursor(state, sourceId, partition);
   const { epoch = 0 } = state.position(sourceId, partition) ?? {};
-  const requests = rewindRequests(state, sourceId);
+  const rewinds = rewindRequests(state, sourceId);
   const pipeline = state.pipelines.get(sourceId.replace(/\/[^/]*$/, ""));
-  const reset = `${pipeline?.createdAtMs} ${epoch} ${requests.at(-1)?.id ?? 0}`;
-  return { reset, read: `${saved?.reserved}` };
+  const reset = `${pipeline?.createdAtMs} ${epoch}`;
+  return { reset, rewinds, read: `${saved?.reserved}` };
 }
 
 /** The saved cursor of a partition, or the start of its epoch if no read has saved one since. */
