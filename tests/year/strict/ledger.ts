@@ -5,6 +5,7 @@
  * flight, so each sink may get it twice. Later, a reset names the sink `a`, which has got it once. That sink must
  * then have it twice. A pause or an edit changes no number, so each repeat that it causes is a fault.
  */
+import { Diary } from "./diary.ts";
 import { type Features, isRead } from "./plan.ts";
 
 /** A router stores its cursors and the keys of `dedupe` within a second. A kill repeats nothing older than this. */
@@ -55,6 +56,7 @@ export class Ledger {
   readonly orders: Order[] = [];
   /** The number of rows that the sinks have got. */
   arrivals = 0;
+  readonly diary = new Diary();
   readonly #features: Features;
   readonly #disorders: string[] = [];
   /** The latest row of each key at each sink. */
@@ -84,11 +86,18 @@ export class Ledger {
       ? new Set([...firsts.slice(0, 1), ...firsts.slice(-1)])
       : [];
     const fresh = Array.from({ length: count }, () => this.#add());
-    return [...fresh, ...[...repeated].map((it) => this.#add(it))];
+    const wave = [...fresh, ...[...repeated].map((it) => this.#add(it))];
+    const rows = wave.map(({ row }) => row);
+    this.diary.note(
+      "sent",
+      ...rows.map(({ n, id, key }) => `${n}(${id} ${key})`),
+    );
+    return wave;
   }
 
   arrived(sink: string, row: Row): void {
     this.arrivals++;
+    this.diary.note(`${sink} got`, `${row.n}.${row.part ?? 0}`);
     const tally = this.#tallyOf(sink, row);
     if (++tally.got > 1 || tally.mayBeLate || row.id !== row.n) return;
     const lane = `${row.key} at ${sink}`;
@@ -131,11 +140,11 @@ export class Ledger {
     ];
   }
 
-  /** A process has stopped cleanly. Of a source service or an open reset, it stores only the oldest position. */
+  /** A process has stopped cleanly. Of a source service, it stores only the oldest position. */
   stopped(): void {
+    this.diary.note("stopped");
     const { source, ways } = this.#features;
-    const isService = source === "pulled" && !ways.includes("buffer");
-    if (isService || this.#isRewinding) {
+    if (source === "pulled" && !ways.includes("buffer")) {
       this.orders.filter((it) => it.settledAtMs === undefined)
         .forEach(allowRepeat);
     }
@@ -153,6 +162,7 @@ export class Ledger {
 
   /** A process was killed, or has lost its lease. What it had stored before `nowMs` stays. */
   crashed(nowMs: number): void {
+    this.diary.note("crashed");
     const features = this.#features;
     const isReadAgain = isRead(features) || features.ways.includes("buffer");
     for (const order of this.orders) {

@@ -24,6 +24,7 @@ const longPauseMs = 11_000;
 const standstillMs = 30_000;
 /** The time for a repeat to arrive, after all that is owed. */
 const quietMs = 500;
+const logDelayMs = 5_000;
 const attemptPauseMs = 250;
 const callerTimeoutMs = 400;
 
@@ -49,6 +50,7 @@ export class Line {
   /** True if the next wave has a record that blocks. */
   #needsPoison = false;
   #lastRefusal = "none";
+  #notedLeases = 0;
 
   constructor(name: string, plan: LinePlan, place: Place) {
     this.name = name;
@@ -89,6 +91,7 @@ export class Line {
   /** A shortened list can have a step that is not possible, which does nothing. */
   async take(step: LineStep): Promise<void> {
     if (!isPossible(step, this.#state)) return;
+    this.ledger.diary.note(step);
     await this.load();
     await this.#unlessStuck(this.#work(step));
     this.#state = stateAfter(step, this.#state);
@@ -116,7 +119,7 @@ export class Line {
   async check(): Promise<void> {
     await this.#deliver(this.#healthySinks);
     await this.#place.time.pass(quietMs);
-    this.#judge();
+    await this.#judge();
   }
 
   /** Resumes the line and mends its sink. Every record must arrive. */
@@ -255,10 +258,11 @@ export class Line {
 
   async #replay(): Promise<void> {
     for (const row of this.#letters.splice(0)) this.ledger.replayed(row);
-    const selection = { pipelineId: this.pipelineIds[0]! };
-    await Array.fromAsync(
-      this.#place.letters.replay(selection, { force: true }),
-    );
+    const { letters } = this.#place;
+    for (const { nodeId } of await letters.holders()) {
+      const selection = { pipelineId: this.pipelineIds[0]!, nodeId };
+      await Array.fromAsync(letters.replay(selection, { force: true }));
+    }
   }
 
   async #resetOnly(): Promise<void> {
@@ -325,10 +329,14 @@ export class Line {
     const { ledger } = this;
     const { time } = this.#place;
     const isDone = await time.within(standstillMs, () => {
-      ledger.look(time.nowMs);
+      this.#look();
       return lacking().length === 0 || ledger.faults().length > 0;
     }, () => ledger.arrivals);
-    this.#judge();
+    await this.#judge();
+    // A lost lease can have explained the faults that have ended the wait.
+    if (isDone && lacking().length > 0) {
+      return await this.#await(fault, lacking);
+    }
     if (!isDone) throw this.#standstill(fault, lacking());
   }
 
@@ -337,9 +345,29 @@ export class Line {
     return new Error([...listed(fault, cases), refusal].join("\n"));
   }
 
-  #judge(): void {
+  async #judge(): Promise<void> {
+    const hasFaults = () => {
+      this.#look();
+      return this.ledger.faults().length > 0;
+    };
+    if (!hasFaults()) return;
+    // A router that stalls logs the end of its lease only when it runs again.
+    await this.#place.time.within(logDelayMs, () => !hasFaults());
+    if (hasFaults()) throw new Error(this.ledger.faults().join("\n"));
+  }
+
+  #look(): void {
+    this.#noteLostLeases();
     this.ledger.look(this.#place.time.nowMs);
-    const faults = this.ledger.faults();
-    if (faults.length > 0) throw new Error(faults.join("\n"));
+  }
+
+  #noteLostLeases(): void {
+    const all = this.#place.lostLeases;
+    for (const { source, sinceMs } of all.slice(this.#notedLeases)) {
+      const isOwn = source === undefined ||
+        source.split(/[-/]/)[0] === this.name;
+      if (isOwn) this.ledger.crashed(sinceMs);
+    }
+    this.#notedLeases = all.length;
   }
 }

@@ -10,6 +10,7 @@ import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Site } from "../site.ts";
 import { type FeedParts, hookVariable } from "./feeds.ts";
+import { type LostLease, lostLeaseIn } from "./lost_leases.ts";
 import type { PlaceName } from "./plan.ts";
 import { SiteTime } from "./site_time.ts";
 import { WrongClock } from "./wrong_clock.ts";
@@ -38,6 +39,9 @@ export class Place {
   readonly members: Member[];
   /** What the processes have logged. */
   readonly #log: string[] = [];
+  readonly #lostLeases: LostLease[] = [];
+  /** True from a kill until the process is back. */
+  #expectsTakeovers = false;
   readonly #hooks: ReadonlyMap<string, readonly string[]>;
   readonly #stack: AsyncDisposableStack;
   #sidecarUrl: string | undefined;
@@ -79,8 +83,23 @@ export class Place {
   }
 
   get log(): readonly string[] {
-    this.#log.push(...this.site.news());
+    this.#readLog();
     return this.#log;
+  }
+
+  /** The leases that were lost without a kill, as on a busy machine. */
+  get lostLeases(): readonly LostLease[] {
+    this.#readLog();
+    return this.#lostLeases;
+  }
+
+  /** `work` kills a process, and brings it back. */
+  async withKill(work: () => Promise<void>): Promise<void> {
+    this.#readLog();
+    this.#expectsTakeovers = true;
+    await work();
+    this.#readLog();
+    this.#expectsTakeovers = false;
   }
 
   /** `localServices` are the entries for a sidecar. */
@@ -116,6 +135,17 @@ export class Place {
       hooks: this.#hooks.get(line)!,
       folder,
     };
+  }
+
+  #readLog(): void {
+    for (const line of this.site.news()) {
+      this.#log.push(line);
+      const lost = lostLeaseIn(line, this.time?.nowMs ?? 0, leaseMs);
+      if (lost === undefined) continue;
+      if (!lost.isTakeover || !this.#expectsTakeovers) {
+        this.#lostLeases.push(lost);
+      }
+    }
   }
 
   #sidecar(localServices: readonly string[]): Member {

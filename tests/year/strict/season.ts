@@ -14,6 +14,8 @@ import {
 export interface SeasonOptions {
   /** Also compares the states of the pipelines with the sinks' counts. */
   readonly checksLabels: boolean;
+  /** Called at once, with the log of the processes so far. */
+  readonly onFailure?: (failure: Failure, log: readonly string[]) => void;
 }
 
 export interface Failure {
@@ -21,19 +23,18 @@ export interface Failure {
   readonly line: LinePlan;
   readonly name: string;
   readonly fault: string;
+  readonly diary: readonly string[];
 }
 
 export interface Outcome {
+  /** The lines with the steps that they have begun. */
+  readonly played: readonly LinePlan[];
   readonly failures: readonly Failure[];
-  /** True if a router has lost its lease by itself, as on a busy machine. Repeats are right after that. */
-  readonly isVoid: boolean;
+  readonly lostLeases: number;
   readonly log: readonly string[];
 }
 
-/** A router logs these when it cannot reach its cluster in time. */
-const leaseEnds =
-  /Lease ended|Lease given up|lost its lease|Registration lost|will be repeated/;
-
+/** A fault of the site itself, such as a router that does not start, is a failure of each line that is still playing. */
 export async function playSeason(
   plan: SeasonPlan,
   options: SeasonOptions,
@@ -42,10 +43,8 @@ export async function playSeason(
   const names = plan.lines.map((_, at) => `line${at}`);
   const place = new Place(plan.place, names, stack);
   const lines = plan.lines.map((it, at) => new Line(names[at]!, it, place));
-  for (const line of lines) await line.services.start(stack);
-  await place.start(lines.flatMap((it) => it.localServices));
   const season = new Season(place, lines, options);
-  await season.play(stack);
+  await season.play(stack).catch((error) => season.failAll(messageOf(error)));
   return season.outcome;
 }
 
@@ -55,9 +54,6 @@ class Season {
   /** The lines without a fault, and the number of steps that each has begun. */
   readonly #begun: Map<Line, number>;
   readonly #failures: Failure[] = [];
-  /** The log before this line is judged, or belongs to a step that ends leases. */
-  #judgedLines = 0;
-  #isVoid = false;
 
   constructor(place: Place, lines: readonly Line[], options: SeasonOptions) {
     this.#place = place;
@@ -66,12 +62,21 @@ class Season {
   }
 
   get outcome(): Outcome {
-    this.#lookForLostLeases();
-    const { log } = this.#place;
-    return { failures: this.#failures, isVoid: this.#isVoid, log };
+    const { log, lostLeases } = this.#place, failures = this.#failures;
+    const played = [
+      ...this.#lines.map(({ plan }) => plan),
+      ...failures.map(({ line }) => line),
+    ];
+    return { played, failures, lostLeases: lostLeases.length, log };
+  }
+
+  failAll(fault: string): void {
+    for (const line of this.#lines) this.#fail(line, fault);
   }
 
   async play(stack: AsyncDisposableStack): Promise<void> {
+    for (const line of this.#lines) await line.services.start(stack);
+    await this.#place.start(this.#lines.flatMap((it) => it.localServices));
     const common = this.#lines[0]!.plan.steps.filter(isSiteStep);
     await this.#each((line) => line.start(stack));
     await this.#playStretch();
@@ -128,12 +133,12 @@ class Season {
 
   async #kill(member: Member): Promise<void> {
     await this.#each((line) => line.load());
-    this.#lookForLostLeases();
-    const { nowMs } = this.#place.time;
-    await member.kill();
-    for (const { ledger } of this.#lines) ledger.crashed(nowMs);
-    await this.#bringBack(member);
-    this.#judgedLines = this.#place.log.length;
+    await this.#place.withKill(async () => {
+      const { nowMs } = this.#place.time;
+      await member.kill();
+      for (const { ledger } of this.#lines) ledger.crashed(nowMs);
+      await this.#bringBack(member);
+    });
   }
 
   /** A cluster also works while the router is away. */
@@ -174,13 +179,10 @@ class Season {
 
   #fail(line: Line, fault: string): void {
     const steps = line.plan.steps.slice(0, this.#begun.get(line));
-    const { name } = line;
-    this.#failures.push({ line: { ...line.plan, steps }, name, fault });
+    const { name, ledger: { diary: { lines: diary } } } = line;
+    const failure = { line: { ...line.plan, steps }, name, fault, diary };
+    this.#failures.push(failure);
     this.#begun.delete(line);
-  }
-
-  #lookForLostLeases(): void {
-    const news = this.#place.log.slice(this.#judgedLines);
-    this.#isVoid ||= news.some((it) => leaseEnds.test(it));
+    this.#options.onFailure?.(failure, this.#place.log);
   }
 }

@@ -1,0 +1,34 @@
+/** Finds in the routers' log the faults of a busy machine, after which records in flight may come again. */
+
+export interface LostLease {
+  /** Undefined if it concerns all sources. */
+  readonly source: string | undefined;
+  /** The time of the site from which the router may have stored nothing. */
+  readonly sinceMs: number;
+  /** True for the line of the next holder, which also follows a kill. */
+  readonly isTakeover: boolean;
+}
+
+const takeover = "Partition taken over from a router that lost its lease";
+const events = [
+  "Lease ended",
+  "Lease given up",
+  "Records behind a waiting one will be repeated",
+  takeover,
+];
+
+/** A lease ends `leaseMs` after its last renewal, unless the line names another length. */
+export function lostLeaseIn(
+  line: string,
+  nowMs: number,
+  leaseMs: number,
+): LostLease | undefined {
+  const event = events.find((it) => line.includes(it));
+  if (event === undefined) return undefined;
+  const field = (name: string) => line.match(` ${name}=(\\S+)`)?.[1];
+  return {
+    source: field("source"),
+    sinceMs: nowMs - Number(field("leaseMs") ?? leaseMs),
+    isTakeover: event === takeover,
+  };
+}
