@@ -65,6 +65,15 @@ export const sharedSourceMutants: readonly Mutant[] = [{
     to: "() => {}",
   }],
 }, {
+  name: "shared sources: a late batch passes a sidecar's empty dedupe stage",
+  job: "lib/sidecar/source_places",
+  filter: "admits no batch",
+  edits: [{
+    file: "lib/sidecar/source_places.ts",
+    from: "isLeaving || ",
+    to: "",
+  }],
+}, {
   name: "shared sources: a sidecar in doubt lets records in",
   job: "lib/sidecar/source_places",
   filter: "holds a source whose pipelines",

@@ -90,6 +90,16 @@ Deno.test("SourcePlaces does not hold a source of its own pod", async () => {
   await places.find("shop", "");
 });
 
+Deno.test("SourcePlaces admits no batch of an open stream to a new pipeline for routers", async () => {
+  const { places, facts, user } = setUp();
+  Object.assign(facts, { here: [], pipelineIds: [], isOwn: true });
+  assertEquals(await places.find("shop", "", user), "pod");
+  Object.assign(facts, { here: ["line"], hasFunction: true });
+  places.look([]);
+  assertEquals(facts.holds, 1);
+  assertEquals([await places.find("shop", ""), facts.holds], ["router", 0]);
+});
+
 for (const [records, ...between] of [[0], [5, "abandon", "give up"]]) {
   Deno.test(`SourcePlaces ends the streams of a source with ${records} stuck records before a router gets it`, async () => {
     const { places, facts, steps, user } = setUp();
