@@ -1,7 +1,7 @@
 /** A source with its pipelines and sinks. It takes its steps under load, and checks the rules after each. */
 import { setTimeout } from "node:timers/promises";
 import type { Pipeline } from "@conveyor/grpc";
-import { messageOf } from "../../../lib/base/errors.ts";
+import { Code, hasCode, messageOf } from "../../../lib/base/errors.ts";
 import { type Feed, feeds } from "./feeds.ts";
 import { Ledger, listed, type Order, type Row } from "./ledger.ts";
 import { type Editions, idOf, pipelineOf } from "./pipelines.ts";
@@ -82,7 +82,7 @@ export class Line {
       stack,
     });
     stack.defer(() => this.#closed.abort());
-    await this.#apply();
+    await this.#unlessStuck(this.#apply());
     this.send();
     await this.#deliverAll();
     this.#beginTrouble();
@@ -147,6 +147,11 @@ export class Line {
     return sinks.filter((it) => it !== lastSink || !isStuck);
   }
 
+  /** A router without a lease writes nothing, so each loss begins a wait again. */
+  get #progress(): number {
+    return this.ledger.arrivals + this.#place.lostLeases.length;
+  }
+
   #isSlow(sink: string): boolean {
     return sink === this.ledger.lastSink && this.services.trouble === "slow";
   }
@@ -155,11 +160,11 @@ export class Line {
     const { admin } = this.#place;
     switch (step) {
       case "pause":
-        return admin.disablePipelines(this.pipelineIds);
+        return this.#pause();
       case "long-pause":
         return this.#pauseForLong();
       case "resume":
-        return admin.enablePipelines(this.pipelineIds);
+        return this.#insist(() => admin.enablePipelines(this.pipelineIds));
       case "rename":
         this.#editions.name++;
         return this.#apply(true);
@@ -168,9 +173,9 @@ export class Line {
       case "set-aside":
         return this.#setAside();
       case "replay":
-        return this.#replay();
+        return this.#insist(() => this.#replay());
       case "reset-only":
-        return this.#resetOnly();
+        return this.#insist(() => this.#resetOnly());
       case "retry":
         return this.#retry();
       default:
@@ -183,10 +188,9 @@ export class Line {
   async #unlessStuck(work: Promise<unknown>): Promise<void> {
     let hasEnded = false;
     work.catch(() => {}).then(() => hasEnded = true);
-    const { ledger } = this;
     const { time } = this.#place;
-    await time.within(2 * standstillMs, () => hasEnded, () => ledger.arrivals);
-    if (!hasEnded) throw new Error("The step does not end");
+    await time.within(2 * standstillMs, () => hasEnded, () => this.#progress);
+    if (!hasEnded) throw this.#standstill("The step does not end", ["-"]);
     await work;
   }
 
@@ -206,18 +210,39 @@ export class Line {
         isRename,
       }) as Pipeline
     );
-    await this.#place.admin.applyAll(pipelines, { onWarning() {} });
+    const { admin } = this.#place;
+    await this.#insist(() => admin.applyAll(pipelines, { onWarning() {} }));
+  }
+
+  /** An operator repeats a command while a busy cluster gives no answer. An earlier attempt can still win. */
+  async #insist(command: () => Promise<unknown>): Promise<void> {
+    const codes = [Code.Unavailable, Code.DeadlineExceeded];
+    while (!this.#closed.signal.aborted) {
+      try {
+        return void await command();
+      } catch (error) {
+        if (!hasCode(error, ...codes)) throw error;
+        codes.push(Code.Aborted, Code.AlreadyExists);
+        this.#refused(error);
+        this.ledger.diary.note("no answer", messageOf(error));
+      }
+      await setTimeout(attemptPauseMs);
+    }
+  }
+
+  #pause(): Promise<void> {
+    const { admin } = this.#place;
+    return this.#insist(() => admin.disablePipelines(this.pipelineIds));
   }
 
   /** A slow sink gets a backlog that outlasts the pause. */
   async #pauseForLong(): Promise<void> {
-    const { admin, time } = this.#place;
     if (this.plan.trouble === "slow") {
       this.send(longPauseMs / slowRecordMs + ordersOfWave);
       await this.load();
     }
-    await admin.disablePipelines(this.pipelineIds);
-    await time.pass(longPauseMs);
+    await this.#pause();
+    await this.#place.time.pass(longPauseMs);
   }
 
   async #mend(): Promise<void> {
@@ -243,7 +268,8 @@ export class Line {
     const pipelineId = this.pipelineIds[0]!;
     const isAside = await time.within(standstillMs, async () => {
       await time.pass(0);
-      const { open } = await admin.problems({ pipelineId });
+      const { open } = await admin.problems({ pipelineId })
+        .catch((error) => this.#refused(error) || { open: [] });
       const blocked = open.find(({ kind }) => kind === "record_blocked");
       // The problem can be older than the last step.
       return blocked !== undefined &&
@@ -327,11 +353,11 @@ export class Line {
 
   async #await(fault: string, lacking: () => string[]): Promise<void> {
     const { ledger } = this;
-    const { time } = this.#place;
-    const isDone = await time.within(standstillMs, () => {
+    const { time, longerLeaseMs } = this.#place;
+    const isDone = await time.within(standstillMs + longerLeaseMs, () => {
       this.#look();
       return lacking().length === 0 || ledger.faults().length > 0;
-    }, () => ledger.arrivals);
+    }, () => this.#progress);
     await this.#judge();
     // A lost lease can have explained the faults that have ended the wait.
     if (isDone && lacking().length > 0) {

@@ -5,6 +5,7 @@ export interface LostLease {
   readonly source: string | undefined;
   /** The time of the site from which the router may have stored nothing. */
   readonly sinceMs: number;
+  readonly leaseMs: number;
   /** True for the line of the next holder, which also follows a kill. */
   readonly isTakeover: boolean;
 }
@@ -17,18 +18,20 @@ const events = [
   takeover,
 ];
 
-/** A lease ends `leaseMs` after its last renewal, unless the line names another length. */
+/** A lease ends `usualMs` after its last renewal, unless the line names another length. */
 export function lostLeaseIn(
   line: string,
   nowMs: number,
-  leaseMs: number,
+  usualMs: number,
 ): LostLease | undefined {
   const event = events.find((it) => line.includes(it));
   if (event === undefined) return undefined;
   const field = (name: string) => line.match(` ${name}=(\\S+)`)?.[1];
+  const leaseMs = Number(field("leaseMs") ?? usualMs);
   return {
     source: field("source"),
-    sinceMs: nowMs - Number(field("leaseMs") ?? leaseMs),
+    sinceMs: nowMs - leaseMs,
+    leaseMs,
     isTakeover: event === takeover,
   };
 }

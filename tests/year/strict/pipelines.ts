@@ -57,6 +57,8 @@ export function pipelineOf(parts: PipelineParts): object {
     ...named(sink),
     ...calls,
     sink: serviceOf(sink),
+    // The sinks append. A target that may replace records gets repairs after a crash.
+    replaces_by: "nothing",
     batch: { max_records: 10 + editions.sink },
   }));
   const condition = {

@@ -19,7 +19,8 @@ import { WrongClock } from "./wrong_clock.ts";
 export const drainMs = 4_000;
 
 /** Longer than most stalls of a busy machine. */
-const leaseMs = 10_000;
+const leaseMs = 15_000;
+const electionTimeoutMs = 3_000;
 /** On a crowded machine, a start can take over a minute. */
 const startMs = 300_000;
 
@@ -64,7 +65,10 @@ export class Place {
     ]));
     const site = this.site = stack.use(
       new Site(count, {
-        flags: ["--drain-timeout-ms", `${drainMs}`, "--lease-ms", `${leaseMs}`],
+        flags: [
+          ...["--drain-timeout-ms", `${drainMs}`, "--lease-ms", `${leaseMs}`],
+          ...count > 1 ? ["--election-timeout-ms", `${electionTimeoutMs}`] : [],
+        ],
         startMs,
         env: (at) => ({
           ...this.clock.env,
@@ -91,6 +95,14 @@ export class Place {
   get lostLeases(): readonly LostLease[] {
     this.#readLog();
     return this.#lostLeases;
+  }
+
+  /** How much longer than usual the others may wait for a killed router. After a loss, it takes twice the lease. */
+  get longerLeaseMs(): number {
+    return Math.max(
+      0,
+      ...this.lostLeases.map((it) => 2 * it.leaseMs - leaseMs),
+    );
   }
 
   /** `work` kills a process, and brings it back. */

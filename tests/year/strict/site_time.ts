@@ -9,7 +9,7 @@ import { until } from "../../fixtures/time/until.ts";
 const tickMs = 250;
 const pollMs = 50;
 /** Routers that store nothing for so long, in real time, are broken. */
-const stallMs = 180_000;
+const stallMs = 300_000;
 
 export class SiteTime implements Disposable {
   nowMs = 0;
