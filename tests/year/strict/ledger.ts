@@ -143,12 +143,23 @@ export class Ledger {
   /** A process has stopped cleanly. Of a source service, it stores only the oldest position. */
   stopped(): void {
     this.diary.note("stopped");
-    const { source, ways } = this.#features;
-    if (source === "pulled" && !ways.includes("buffer")) {
+    if (this.#readsService) {
       this.orders.filter((it) => it.settledAtMs === undefined)
         .forEach(allowRepeat);
     }
     this.#cutPushes();
+  }
+
+  /** A router has handed over its partition with records in flight. For a source service, that is as a stop. */
+  moved(nowMs: number): void {
+    this.diary.note("moved");
+    if (!this.#readsService) return;
+    this.orders.filter((it) => !isStored(it, nowMs)).forEach(allowRepeat);
+  }
+
+  get #readsService(): boolean {
+    const { source, ways } = this.#features;
+    return source === "pulled" && !ways.includes("buffer");
   }
 
   /** A producer does not know the outcome of the pushes that were open at the end of a process. */

@@ -50,7 +50,7 @@ export class Line {
   /** True if the next wave has a record that blocks. */
   #needsPoison = false;
   #lastRefusal = "none";
-  #notedLeases = 0;
+  #notedEvents = 0;
 
   constructor(name: string, plan: LinePlan, place: Place) {
     this.name = name;
@@ -383,17 +383,17 @@ export class Line {
   }
 
   #look(): void {
-    this.#noteLostLeases();
+    this.#noteEvents();
     this.ledger.look(this.#place.time.nowMs);
   }
 
-  #noteLostLeases(): void {
-    const all = this.#place.lostLeases;
-    for (const { source, sinceMs } of all.slice(this.#notedLeases)) {
-      const isOwn = source === undefined ||
-        source.split(/[-/]/)[0] === this.name;
-      if (isOwn) this.ledger.crashed(sinceMs);
+  #noteEvents(): void {
+    const news = this.#place.events.slice(this.#notedEvents);
+    this.#notedEvents += news.length;
+    for (const { kind, line = this.name, atMs, leaseMs } of news) {
+      if (line !== this.name) continue;
+      if (kind === "move") this.ledger.moved(atMs);
+      else this.ledger.crashed(atMs - leaseMs);
     }
-    this.#notedLeases = all.length;
   }
 }

@@ -10,7 +10,7 @@ import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Site } from "../site.ts";
 import { type FeedParts, hookVariable } from "./feeds.ts";
-import { type LostLease, lostLeaseIn } from "./lost_leases.ts";
+import { eventIn, type LogEvent } from "./log_events.ts";
 import type { PlaceName } from "./plan.ts";
 import { SiteTime } from "./site_time.ts";
 import { WrongClock } from "./wrong_clock.ts";
@@ -40,7 +40,7 @@ export class Place {
   readonly members: Member[];
   /** What the processes have logged. */
   readonly #log: string[] = [];
-  readonly #lostLeases: LostLease[] = [];
+  readonly #events: LogEvent[] = [];
   /** True from a kill until the process is back. */
   #expectsTakeovers = false;
   readonly #hooks: ReadonlyMap<string, readonly string[]>;
@@ -91,10 +91,14 @@ export class Place {
     return this.#log;
   }
 
-  /** The leases that were lost without a kill, as on a busy machine. */
-  get lostLeases(): readonly LostLease[] {
+  /** Without the takeovers that follow a kill. */
+  get events(): readonly LogEvent[] {
     this.#readLog();
-    return this.#lostLeases;
+    return this.#events;
+  }
+
+  get lostLeases(): readonly LogEvent[] {
+    return this.events.filter(({ kind }) => kind === "lost lease");
   }
 
   /** How much longer than usual the others may wait for a killed router. After a loss, it takes twice the lease. */
@@ -128,7 +132,7 @@ export class Place {
     this.offsets = stack.use(
       await CheckpointClient.connect(site.urls, options),
     );
-    this.time = stack.use(new SiteTime(this.offsets));
+    this.time = stack.use(new SiteTime(this.offsets, () => this.#readLog()));
     if (this.name !== "sidecar") return;
     this.members.unshift(this.#sidecar(localServices));
     await this.members[0]!.start();
@@ -152,11 +156,9 @@ export class Place {
   #readLog(): void {
     for (const line of this.site.news()) {
       this.#log.push(line);
-      const lost = lostLeaseIn(line, this.time?.nowMs ?? 0, leaseMs);
-      if (lost === undefined) continue;
-      if (!lost.isTakeover || !this.#expectsTakeovers) {
-        this.#lostLeases.push(lost);
-      }
+      const event = eventIn(line, this.time?.nowMs ?? 0, leaseMs);
+      const isOfKill = event?.kind === "takeover" && this.#expectsTakeovers;
+      if (event && !isOfKill) this.#events.push(event);
     }
   }
 

@@ -15,8 +15,8 @@ export class SiteTime implements Disposable {
   nowMs = 0;
   #isClosed = false;
 
-  constructor(client: CheckpointClient) {
-    void this.#tick(client);
+  constructor(client: CheckpointClient, beforeTick: () => void) {
+    void this.#tick(client, beforeTick);
   }
 
   async pass(ms: number): Promise<void> {
@@ -44,10 +44,11 @@ export class SiteTime implements Disposable {
     this.#isClosed = true;
   }
 
-  async #tick(client: CheckpointClient): Promise<void> {
+  async #tick(client: CheckpointClient, beforeTick: () => void): Promise<void> {
     const checkpoint = { serviceId: "time", checkpointId: "tick" };
     while (!this.#isClosed) {
       await setTimeout(tickMs);
+      beforeTick();
       // A router that is away stops the time.
       await client.saveCheckpoint(checkpoint)
         .then(() => this.nowMs += tickMs, () => {});
