@@ -36,6 +36,8 @@ export interface FeedParts {
 type Opener = (parts: FeedParts) => Feed | Promise<Feed>;
 
 const encoder = new TextEncoder();
+/** A producer that gives up a busy router would send its open records again, with an unknown outcome. */
+const patient = { keepaliveTimeoutMs: 600_000, connectTimeoutMs: 120_000 };
 const oneAttempt = { retry: { maxAttempts: 1 } };
 
 export const feeds: Readonly<Record<SourceName, Opener>> = {
@@ -73,8 +75,9 @@ function linesOf(orders: readonly Order[]): string {
 async function clientFeed(
   { name, urls, door, isAtSidecar, stack }: FeedParts,
   idOf: (row: Row) => RecordInit,
-  options: { readonly replays?: boolean } = {},
+  traits: { readonly replays?: boolean } = {},
 ): Promise<Feed> {
+  const options = { ...patient, ...traits };
   const client = stack.use(
     await (isAtSidecar
       ? SourceClient.connectToSidecar(urls[0]!, name, options)
@@ -228,7 +231,9 @@ export function hookVariable(name: string): string {
 async function openChannels(
   { urls, door, stack }: FeedParts,
 ): Promise<() => Channel> {
-  const channels = await Promise.all(urls.map((url) => Channel.connect(url)));
+  const channels = await Promise.all(
+    urls.map((url) => Channel.connect(url, patient)),
+  );
   for (const channel of channels) stack.defer(() => channel.close());
   return () => channels[door()]!;
 }

@@ -147,7 +147,7 @@ export class Ledger {
       this.orders.filter((it) => it.settledAtMs === undefined)
         .forEach(allowRepeat);
     }
-    this.#cutPushes();
+    this.cutPushes();
   }
 
   /** A router has handed over its partition with records in flight. For a source service, that is as a stop. */
@@ -162,8 +162,8 @@ export class Ledger {
     return source === "pulled" && !ways.includes("buffer");
   }
 
-  /** A producer does not know the outcome of the pushes that were open at the end of a process. */
-  #cutPushes(): void {
+  /** A producer does not know the outcome of the pushes that were open at the end of a process or a connection. */
+  cutPushes(): void {
     for (const order of this.orders) {
       if (order.isAcked) continue;
       allowRepeat(order);
@@ -182,7 +182,7 @@ export class Ledger {
       order.settledAtMs = undefined;
       if (isReadAgain) allowRepeat(order);
     }
-    this.#cutPushes();
+    this.cutPushes();
   }
 
   /** A process has ended during the call with this row. */

@@ -25,6 +25,8 @@ const standstillMs = 30_000;
 /** The time for a repeat to arrive, after all that is owed. */
 const quietMs = 500;
 const logDelayMs = 5_000;
+/** The real time in which a stalled router gives up a connection and logs that. */
+const lostConnectionMs = 60_000;
 const attemptPauseMs = 250;
 const callerTimeoutMs = 400;
 
@@ -147,9 +149,9 @@ export class Line {
     return sinks.filter((it) => it !== lastSink || !isStuck);
   }
 
-  /** A router without a lease writes nothing, so each loss begins a wait again. */
+  /** A router without a lease or a connection writes nothing, so each loss begins a wait again. */
   get #progress(): number {
-    return this.ledger.arrivals + this.#place.lostLeases.length;
+    return this.ledger.arrivals + this.#place.events.length;
   }
 
   #isSlow(sink: string): boolean {
@@ -390,10 +392,14 @@ export class Line {
   #noteEvents(): void {
     const news = this.#place.events.slice(this.#notedEvents);
     this.#notedEvents += news.length;
-    for (const { kind, line = this.name, atMs, leaseMs } of news) {
+    for (const { kind, line = this.name, atMs, realMs, leaseMs } of news) {
       if (line !== this.name) continue;
       if (kind === "move") this.ledger.moved(atMs);
-      else this.ledger.crashed(atMs - leaseMs);
+      else if (kind !== "lost connection") this.ledger.crashed(atMs - leaseMs);
+      else {
+        this.services.unansweredSince(realMs - lostConnectionMs);
+        this.ledger.cutPushes();
+      }
     }
   }
 }

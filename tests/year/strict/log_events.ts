@@ -2,11 +2,13 @@
 
 export interface LogEvent {
   /** A takeover also follows a kill. A move is planned. */
-  readonly kind: "lost lease" | "takeover" | "move";
+  readonly kind: "lost lease" | "takeover" | "move" | "lost connection";
   /** The name of the line. Undefined if the event concerns all lines. */
   readonly line: string | undefined;
   /** The time of the site at the event. */
   readonly atMs: number;
+  /** The same moment by `performance.now()`. */
+  readonly realMs: number;
   /** A router can have stored nothing for so long before it has lost its lease. */
   readonly leaseMs: number;
 }
@@ -20,16 +22,22 @@ const kinds = new Map<string, LogEvent["kind"]>([
   ["Records withdrawn", "move"],
 ]);
 
+/** A router logs this for some of the connections that one stall of the machine has cost. */
+const lostConnection =
+  /Stage waiting .*(connection was lost|no longer answers|no answer within|Deadline exceeded)/;
+
 export function eventIn(
   text: string,
-  atMs: number,
+  time: Pick<LogEvent, "atMs" | "realMs">,
   usualLeaseMs: number,
 ): LogEvent | undefined {
-  const [, kind] = kinds.entries().find(([it]) => text.includes(it)) ?? [];
+  const kind = lostConnection.test(text)
+    ? "lost connection"
+    : kinds.entries().find(([it]) => text.includes(it))?.[1];
   return kind && {
     kind,
     line: text.match(/ source=(line\d+)/)?.[1],
-    atMs,
+    ...time,
     leaseMs: Number(text.match(/ leaseMs=(\d+)/)?.[1] ?? usualLeaseMs),
   };
 }

@@ -42,7 +42,7 @@ export class Place {
   readonly #log: string[] = [];
   readonly #events: LogEvent[] = [];
   /** True from a kill until the process is back. */
-  #expectsTakeovers = false;
+  #isKilling = false;
   readonly #hooks: ReadonlyMap<string, readonly string[]>;
   readonly #stack: AsyncDisposableStack;
   #sidecarUrl: string | undefined;
@@ -91,7 +91,7 @@ export class Place {
     return this.#log;
   }
 
-  /** Without the takeovers that follow a kill. */
+  /** Without the takeovers and lost connections that follow a kill. */
   get events(): readonly LogEvent[] {
     this.#readLog();
     return this.#events;
@@ -112,10 +112,10 @@ export class Place {
   /** `work` kills a process, and brings it back. */
   async withKill(work: () => Promise<void>): Promise<void> {
     this.#readLog();
-    this.#expectsTakeovers = true;
+    this.#isKilling = true;
     await work();
     this.#readLog();
-    this.#expectsTakeovers = false;
+    this.#isKilling = false;
   }
 
   /** `localServices` are the entries for a sidecar. */
@@ -123,7 +123,7 @@ export class Place {
     const { site } = this;
     await site.start();
     await site.haveVotes();
-    const options = { timeoutMs: 120_000 };
+    const options = { timeoutMs: 120_000, connectTimeoutMs: 120_000 };
     const stack = this.#stack;
     this.admin = stack.use(await AdminClient.connect(site.urls, options));
     this.letters = stack.use(
@@ -154,10 +154,12 @@ export class Place {
   }
 
   #readLog(): void {
+    const time = { atMs: this.time?.nowMs ?? 0, realMs: performance.now() };
     for (const line of this.site.news()) {
       this.#log.push(line);
-      const event = eventIn(line, this.time?.nowMs ?? 0, leaseMs);
-      const isOfKill = event?.kind === "takeover" && this.#expectsTakeovers;
+      const event = eventIn(line, time, leaseMs);
+      const isOfKill = this.#isKilling &&
+        (event?.kind === "takeover" || event?.kind === "lost connection");
       if (event && !isOfKill) this.#events.push(event);
     }
   }

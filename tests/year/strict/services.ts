@@ -50,7 +50,7 @@ export class Services {
     this.urls.set("split", stack.use(split).url);
   }
 
-  /** A process has ended, and may have missed the answers after this time. */
+  /** A process or a connection has ended, and the router may have missed the answers after this time. */
   unansweredSince(sinceMs: number): void {
     for (const { sink, rows, endMs } of this.#calls) {
       if (endMs < sinceMs) continue;
