@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /**
  * A reset for some sinks begins a new round of a running read, so a trail can have a record twice. The next read
  * brings it once. The later round then counts for the sinks of the reset, and the earlier one for the others.
