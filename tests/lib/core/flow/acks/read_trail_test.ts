@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import {
   type InboundBatch,
   Outcome,
@@ -123,4 +123,9 @@ Deno.test("a read that begins within a rewind skips what is settled", () => {
   const read = new Read();
   sent(read);
   assertEquals(sent(read.next()), ["", "", "", "", ""]);
+});
+
+Deno.test("the stored receipt for all parts of a record keeps its form", () => {
+  const { passages } = afterReset([1]).trail.passed();
+  assertMatch([...passages[0]!].join(), /^mail [\da-f]{12} part all$/);
 });
