@@ -27,6 +27,10 @@ const quietMs = 500;
 const logDelayMs = 5_000;
 /** The real time in which a stalled router gives up a connection and logs that. */
 const lostConnectionMs = 60_000;
+const noAnswerCodes: readonly Code[] = [
+  Code.Unavailable,
+  Code.DeadlineExceeded,
+];
 const attemptPauseMs = 250;
 const callerTimeoutMs = 400;
 
@@ -218,7 +222,7 @@ export class Line {
 
   /** An operator repeats a command while a busy cluster gives no answer. An earlier attempt can still win. */
   async #insist(command: () => Promise<unknown>): Promise<void> {
-    const codes = [Code.Unavailable, Code.DeadlineExceeded];
+    const codes = [...noAnswerCodes];
     while (!this.#closed.signal.aborted) {
       try {
         return void await command();
@@ -268,15 +272,23 @@ export class Line {
   async #setAside(): Promise<void> {
     const { admin, letters, time } = this.#place;
     const pipelineId = this.pipelineIds[0]!;
+    let name: string | undefined;
     const isAside = await time.within(standstillMs, async () => {
       await time.pass(0);
       const { open } = await admin.problems({ pipelineId })
         .catch((error) => this.#refused(error) || { open: [] });
       const blocked = open.find(({ kind }) => kind === "record_blocked");
       // The problem can be older than the last step.
-      return blocked !== undefined &&
-        await letters.setAside(pipelineId, blocked.subject)
-          .then(() => true, (error) => this.#refused(error));
+      name = blocked?.subject ?? name;
+      return name !== undefined &&
+        await letters.setAside(pipelineId, name).then(() => true, (error) => {
+          // The dead letter may be stored, and the next attempt then stores another.
+          if (hasCode(error, ...noAnswerCodes)) {
+            this.ledger.diary.note("no answer", messageOf(error));
+            this.ledger.unanswered(this.ledger.lastSink, this.services.poison!);
+          }
+          return this.#refused(error);
+        });
     });
     if (!isAside) throw this.#standstill("No record can be set aside", ["-"]);
     this.#letters.push(this.services.poison!);
