@@ -34,6 +34,7 @@ async function started({ isWatched = false, isLimited = false } = {}) {
   };
   const call = {
     session: { patient: {}, joint: () => joint },
+    flags: { isSet: () => false },
     isWatched,
     say,
     note: say,
