@@ -54,16 +54,18 @@ testOrSkip(
     const { page, faults } = await openPage(browser, link);
     page.on("dialog", (dialog) => dialog.accept());
     await page.locator("h2 a", { hasText: "pay" }).click();
-    await shows(page, ".backlog", "300 records");
+    await shows(page, ".backlog", /Behind by \d+ batch/);
+    await shows(page, ".stage", /^out.*300waiting/);
     await click(page, "Pause");
-    await shows(page, ".bar", /paused.*300 records/);
+    await shows(page, ".bar", /paused, behind by \d+ batch/);
+    await shows(page, ".bar", /jetstream buffer: [\d.]+ \w+ of 8.6 MiB/);
     await assertRejects(() => source.pushAll(numbers(100, 301)));
     await shows(page, ".bar", /\d+ records rejected/);
 
     await click(page, "Resume");
     await shows(page, "button", "Pause");
     await source.pushAll(numbers(100, 301));
-    await shows(page, ".backlog", "400 records");
+    await shows(page, ".stage", /^out.*400waiting/);
     const stored: number[] = [];
     await using _sink = await serveSink(
       (record) => void stored.push(numberOf(record)),
