@@ -73,7 +73,7 @@ export const letterMutants: readonly Mutant[] = [
   ),
   mutant(
     "an exception in a replay leaves the old error",
-    jobs,
+    "lib/core/flow/replay_errors",
     "lib/core/flow/replay_errors.ts",
     ' || blamed === "either" ? 1',
     " ? 1",

@@ -14,6 +14,7 @@ import type {
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { LogFields } from "../../base/log.ts";
+import { msOf } from "../../base/wire_time.ts";
 import { targetKeyOf } from "../hosting/stages/late_writes.ts";
 import type { State } from "../../core/cluster/state/state.ts";
 import type { CallContext } from "../../core/net/rpc/handler.ts";
@@ -77,8 +78,6 @@ export interface ReplayOrder {
 export class ReplayJobs {
   readonly #parts: ReplayJobsParts;
   readonly #jobs: Set<ReplayJob> = new Set();
-  /** In the order of their ends. */
-  readonly #ended: ReplayJob[] = [];
   #lastIdMs = 0;
 
   constructor(parts: ReplayJobsParts) {
@@ -122,7 +121,7 @@ export class ReplayJobs {
     if (isListed && by.peer !== "loopback") {
       log("letters replay start", { letters: total });
     }
-    const job: ReplayJob = new ReplayJob({
+    const job = new ReplayJob({
       replayId,
       pipelineIds: [...new Set(groups.map(({ pipelineId }) => pipelineId))],
       author: authorOf(by),
@@ -134,7 +133,8 @@ export class ReplayJobs {
       isFollowed: order.isFollowed,
       onEnd: (progress) => {
         log("letters replay", auditedCounts(progress));
-        if (isListed) this.#noteEnd(job);
+        this.#forgetOldest();
+        if (isListed) this.#noteRunning();
       },
     });
     if (isListed) {
@@ -212,12 +212,11 @@ export class ReplayJobs {
     return `${this.#lastIdMs.toString(36)}-${this.#parts.nodeId}`;
   }
 
-  #noteEnd(job: ReplayJob): void {
-    this.#ended.push(job);
-    if (this.#ended.length > endedReplaysKept) {
-      this.#jobs.delete(this.#ended.shift()!);
-    }
-    this.#noteRunning();
+  #forgetOldest(): void {
+    const endMsOf = ({ progress }: ReplayJob) => msOf(progress.ended) ?? 0;
+    const ended = [...this.#jobs].filter(({ isRunning }) => !isRunning)
+      .sort((a, b) => endMsOf(a) - endMsOf(b));
+    for (const job of ended.slice(0, -endedReplaysKept)) this.#jobs.delete(job);
   }
 
   #noteRunning(): void {
