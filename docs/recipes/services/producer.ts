@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import { SourceClient } from "@conveyor/client";
 import { routers } from "./settings.ts";
 
-const access = routers[0].startsWith("https:")
+const access = routers[0]?.startsWith("https:")
   ? {
     tls: { caFile: "access/services/ca.pem" },
     bearerToken: readFileSync("access/producer.token", "utf8").trim(),

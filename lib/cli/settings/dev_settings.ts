@@ -7,7 +7,6 @@ import type { Setting } from "./setting.ts";
 export const procfileKey = "dev.procfile";
 
 const addressKeys = ["grpc.listen_addr", "metrics.http_addr"];
-const pathKeys = ["cluster.data_dir", "pipelines.path"];
 
 export const devSettings: readonly Setting[] = [
   {
@@ -19,7 +18,14 @@ export const devSettings: readonly Setting[] = [
   },
   ...serverSettings.filter(({ key }) => addressKeys.includes(key))
     .map(onLoopback),
-  ...serverSettings.filter(({ key }) => pathKeys.includes(key)),
+  ...serverSettings.filter(({ key }) => key === "cluster.data_dir"),
+  {
+    key: "pipelines.path",
+    flag: "pipelines",
+    isArgument: true,
+    rule: { kind: "text" },
+    help: "file or folder with pipelines to apply and to watch (default: .)",
+  },
   ...logSettings,
 ];
 

@@ -15,9 +15,8 @@ export const checks: RecipeChecks = {
     await packInto(resolve(recipe.folder, "../conveyor"));
     recipe.write("dev.log", "");
     recipe.replace("conveyor dev", "conveyor dev >> dev.log 2>&1 &");
-    await recipe.run();
+    assertMatch(await recipe.run(), /pass 2\n.*fail 0/);
     await until(() => recipe.read("dev.log").includes("2 x tea, 900 cents"));
-    assertMatch(await recipe.shell("npm test"), /pass 2\n.*fail 0/);
   },
   "Receive webhooks": {
     missing: postgresMissing,
