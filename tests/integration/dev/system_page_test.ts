@@ -3,7 +3,12 @@
  * lost machine. Method: the package is installed, and each machine is a network namespace with an empty HOME. The
  * test types the page's blocks, and counts them. This needs npm's registry.
  */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertStringIncludes,
+} from "@std/assert";
 import { readSource } from "../../../lib/pack/package_files.ts";
 import { sectionsOf } from "../../fixtures/manual/recipe.ts";
 import {
@@ -146,6 +151,12 @@ testOrSkip(
       blocksIn(heading, "yaml")[0]!,
     );
     for (const line of [access, token, copy]) await user.type(laptop, line);
+    const advice = await user.type(
+      laptop,
+      `${router.split(" ")[0]} conveyor apply --dry-run -f orders.yaml`,
+    );
+    const [grants] = /--connector-env.*/.exec(advice)!;
+    assertStringIncludes(router, grants.replaceAll("'", ""));
     const startOn = (host: Machine, command: string) =>
       user.start(
         host,
@@ -176,10 +187,6 @@ testOrSkip(
     await goesOn();
     assert(served.some((job) => job.output().includes("1000 cents")));
     assert(packets().length > 100_000 && !packets().includes("unit_cents"));
-    assertMatch(
-      await user.type(laptop, "conveyor apply --dry-run -f orders.yaml"),
-      /--connector-env=DATABASE_URL/,
-    );
 
     const deploy = async (old: string, text: string): Promise<void> => {
       user.edit(laptop, "price.ts", old, text);
