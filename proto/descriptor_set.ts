@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "f2a20ab8694b9ec347240aff389d265a5d86773f8c0aaa149f58c88874e02657";
+  "9d8a2dace68643838bb9aedfa230f09b2e1fe4cf9dcaee40f8c8f0df8bdf6294";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

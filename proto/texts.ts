@@ -2008,7 +2008,7 @@ export const protoLines: Record<string, string[]> = {
   "  // What is read again, what is never read, and which state is left behind. Empty if it touches no data.",
   "  repeated string effects = 1;",
   "  // The flags that grant the request's grants beside those that the router has, as words of a shell.",
-  "  // Empty if it lacks none. Absent unless the caller is an operator without limits.",
+  "  // Empty if it lacks none. Absent if it grants all, or if the caller is no operator without limits.",
   "  optional string grant_flags = 2;",
   "}",
   ""

@@ -107,8 +107,8 @@ export interface PreviewEditResponse {
   effects: string[];
   /**
    * The flags that grant the request's grants beside those that the router has,
-   * as words of a shell. Empty if it lacks none. Absent unless the caller is an
-   * operator without limits.
+   * as words of a shell. Empty if it lacks none. Absent if it grants all, or if
+   * the caller is no operator without limits.
    */
   grantFlags?: string | undefined;
 }

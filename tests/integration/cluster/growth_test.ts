@@ -29,6 +29,7 @@ const [dryRun, buffers, access, serve] = sectionsOf(
 
 const env = {
   DATABASE_URL: "postgres://postgres:elephant@10.0.0.8:5432/postgres",
+  CONVEYOR_ROUTER: "127.0.0.1:50051",
   CONVEYOR_TIMEOUT_MS: "60000",
 };
 

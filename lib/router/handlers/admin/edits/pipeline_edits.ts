@@ -188,9 +188,10 @@ export class PipelineEdits {
     return [...review.lines, ...kept ? [drainLine(kept)] : []];
   }
 
-  /** The flags with which this router has `wanted` too. Empty if it lacks nothing. */
-  grantFlags(wanted: WantedGrants): string {
-    return flagsText(this.#hosted.grants, wanted);
+  /** The flags with which this router has `wanted` too. Empty if it lacks nothing, and undefined if it grants all, as on loopback. */
+  grantFlags(wanted: WantedGrants): string | undefined {
+    const { grants } = this.#hosted;
+    return grants.grantsAll ? undefined : flagsText(grants, wanted);
   }
 
   /** Waits for the sources of a pipeline that was enabled. */
