@@ -276,10 +276,18 @@ testOrSkip(
       edges: [read -> gate -> write]`);
     let page = await site.open("");
     await shows(page, ".bar .badge", "1 table to copy");
+    // The copy stops inside a chunk, whose end is the next cursor.
+    const gate = Promise.withResolvers<void>();
     site.stack.use(
-      await serveTransform((record) => record, registered(site.url, "gate")),
+      await serveTransform(async (record) => {
+        if ((record.json as { id?: number })?.id === 30_000) await gate.promise;
+        return record;
+      }, registered(site.url, "gate")),
     );
+    site.stack.defer(gate.resolve);
     page = await site.open("view=pipeline&pipeline=shop");
+    await shows(page, "tr", /public.orderscopying2\d,\d{3}/);
+    gate.resolve();
     await shows(page, "tr", "public.ordersfollowing");
 
     await site.run("disable", "shop");

@@ -72,6 +72,7 @@ export class MirrorReader implements Reader {
           ...await binlogDistance(db, cursor),
           heldBytes: 0,
         }),
+        rowsSettled: mirror.rowsSettled,
         tables: () =>
           Object.entries(copier.state.tables).flatMap(([id, it]) =>
             it.isLeftOut ? [] : {

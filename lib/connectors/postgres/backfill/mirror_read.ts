@@ -113,6 +113,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
       tables: () => catalog.tables.values(),
       leftOut: () => [...this.#stream.unpublished() ?? [], ...catalog.leftOut],
       waitsFor: () => copier.waitsFor,
+      rowsSettled: this.rowsSettled,
     });
   }
 

@@ -459,6 +459,8 @@ export interface ReadStart {
   readonly signal: AbortSignal;
   /** The time of the last ack, by the monotonic clock. */
   readonly settledAtMs?: () => number;
+  /** The number of records that the read has yielded, and that are not settled. */
+  readonly unsettled?: () => number;
   /**
    * Stores a gap at once, also under backpressure. A driver calls it before a repair after which it
    * could not find the gap again. It still yields the gap.

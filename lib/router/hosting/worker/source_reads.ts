@@ -238,6 +238,7 @@ export class SourceReads {
       until: request.until,
       wasReset: read.wasReset,
       settledAtMs: () => read.settledAtMs,
+      unsettled: () => read.ledger.unsettled,
       atEnd,
     };
     const events = (at: ReadStart) =>

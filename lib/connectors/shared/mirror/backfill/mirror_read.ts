@@ -28,13 +28,14 @@ import {
   cursorWith,
   type Job,
   nextGroup,
+  type Running,
 } from "./progress.ts";
 import { CopyRecords, type StreamPosition } from "./records.ts";
 import { SentTables } from "./sent_tables.ts";
 
 export interface ReadParts {
   readonly stage: StageContext;
-  readonly start: Pick<ReadStart, "signal" | "until">;
+  readonly start: Pick<ReadStart, "signal" | "until" | "unsettled">;
   /** Names the server in errors. */
   readonly server: string;
   /** A cursor without records moves at most this often. */
@@ -59,6 +60,8 @@ export abstract class MirrorRead<F extends Forms> {
   readonly #announcedJobs = new WeakSet<Job>();
   /** The next step, if it has begun while the rows of the last one are sent. */
   #ahead: Promise<Pause | undefined> | undefined;
+  /** The copy whose chunk was sent last, with the rows that the host has got. */
+  #sending: Running | undefined;
 
   constructor(parts: ReadParts) {
     const stage = this.stage = parts.stage;
@@ -68,6 +71,15 @@ export abstract class MirrorRead<F extends Forms> {
     this.marks = new ChangeMarks(this.commits);
     this.#sent = new SentTables(stage);
   }
+
+  /** A stored cursor counts only whole steps, and one step can have 200,000 rows. */
+  readonly rowsSettled = (stored: Running): number => {
+    const sent = this.#sending;
+    const isSame = sent?.table === stored.table &&
+      sent.partition === stored.partition && sent.since === stored.since;
+    const unsettled = this.#parts.start.unsettled?.() ?? Infinity;
+    return Math.max(stored.rows, isSame ? sent.rows - unsettled : 0);
+  };
 
   /** Waits for the stream, and yields its gaps and at most one batch of changes. It stops at a barrier. */
   protected abstract pass(waitMs?: number): AsyncIterable<ReadEvent>;
@@ -229,14 +241,17 @@ export abstract class MirrorRead<F extends Forms> {
     place: StreamPosition,
     end: StreamPosition,
   ): Generator<SourceEvent> {
-    for (const { table, rows, release } of reads) {
-      for (const block of this.records.blocks(table, rows, place)) {
-        yield this.#event(block);
+    for (const read of reads) {
+      const { table, rows } = read;
+      let sent = 0;
+      for (const part of this.#partsOf(table, rows, place)) {
+        sent = Math.min(rows.count, sent + part.count);
+        yield this.#event(part);
+        if ("of" in read) {
+          this.#sending = { ...read.of, rows: read.of.rows + sent };
+        }
       }
-      for (const batch of this.records.rows(table, rows, place)) {
-        yield this.#event(batch);
-      }
-      release?.();
+      read.release?.();
     }
     for (const read of reads) {
       if (!("of" in read) || !read.isLast || read.of.partition) continue;
@@ -247,6 +262,15 @@ export abstract class MirrorRead<F extends Forms> {
         rows: of.rows + rows.count,
       });
     }
+  }
+
+  *#partsOf(
+    table: F["table"],
+    rows: F["rows"],
+    place: StreamPosition,
+  ): Generator<Block | BatchBuilder> {
+    yield* this.records.blocks(table, rows, place);
+    yield* this.records.rows(table, rows, place);
   }
 
   /** The start of a copy comes before its first chunk is read, so that each change in the chunk's time follows it. */

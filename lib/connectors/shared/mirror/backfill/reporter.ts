@@ -15,7 +15,12 @@ import {
   type TableReport,
 } from "../copy_report.ts";
 import { copyLateMs } from "../limits.ts";
-import { type CopyProgress, hasCopy, progressOf } from "./progress.ts";
+import {
+  type CopyProgress,
+  hasCopy,
+  progressOf,
+  type Running,
+} from "./progress.ts";
 
 /** Pause between two reports of a mirror's source for the status. */
 const copyReportMs = 2_000;
@@ -27,6 +32,8 @@ export interface ReportParts {
   /** Why tables cannot be copied, by their names. */
   leftOut(): Iterable<readonly [string, string]>;
   waitsFor(): Wait | undefined;
+  /** The settled rows of a copy that the stored cursor has. */
+  rowsSettled(stored: Running): number;
   warnings?(): readonly string[];
 }
 
@@ -109,9 +116,13 @@ export class CopyReporter {
   #report(wait: Wait, heldBytes: number): CopyReport {
     const parts = this.#parts;
     const state = progressOf(this.cursor);
+    const rowsCopied = state?.running ? parts.rowsSettled(state.running) : 0;
     return {
       tables: [
-        ...Array.from(parts.tables(), (it) => tableReport(it, state, wait)),
+        ...Array.from(
+          parts.tables(),
+          (it) => tableReport(it, state, wait, rowsCopied),
+        ),
         ...Array.from(parts.leftOut(), leftOutReport),
       ],
       heldBytes,
@@ -129,11 +140,12 @@ function tableReport(
   { id, schema, name: table, rows, partitions }: ReportedTable,
   state: CopyProgress | undefined,
   wait: Wait,
+  rowsCopied: number,
 ): TableReport {
   const name = `${schema}.${table}`, { running } = state ?? {};
   if (running?.table === id) {
     const part = partitions?.find((each) => each.id === running.partition);
-    const rowsCopied = running.rows, estimate = part?.rows ?? rows;
+    const estimate = part?.rows ?? rows;
     // Statistics can be old, or missing.
     const rowsEstimated = estimate && Math.max(estimate, rowsCopied);
     return { name, phase: "copying", rowsCopied, rowsEstimated, ...wait };
