@@ -99,8 +99,9 @@ export async function overview(
     const severity = worstOf(problems.get(id));
     if (severity) return severity;
     const known = traffic.pipelines.get(pipelineId);
-    const hasRecords = known?.figures.waiting || known?.hasBacklog;
-    if (!enabled && !hasRecords) return "disabled";
+    if (!enabled && !known?.hasBacklog && !known?.figures.waiting) {
+      return "disabled";
+    }
     return known ? "used" : "idle";
   };
   const listed = shownPipelines(state.pipelines, reach).list();

@@ -157,16 +157,15 @@ export class Traffic {
       }
     }
     for (const lag of lags) this.#addLag(lag);
+    const all = this.#all();
     if (this.#reports.size > 0) {
       this.window.add(seconds);
-      for (const series of this.#all()) series.endSurvey(this.window);
+      for (const series of all) series.endSurvey(this.window);
       this.#secondsSincePoint += seconds;
     }
     this.#reports = reports;
     if (this.#secondsSincePoint * 1_000 < pointMs) return;
-    for (const series of this.#all()) {
-      series.addPoint(atMs, this.#secondsSincePoint);
-    }
+    for (const series of all) series.addPoint(atMs, this.#secondsSincePoint);
     this.#secondsSincePoint = 0;
   }
 

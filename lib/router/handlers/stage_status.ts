@@ -6,11 +6,13 @@ import type {
 } from "../../core/flow/front/flow_report.ts";
 import type { StageStatus } from "../../../proto/messages/router.ts";
 import type {
+  FailingReplica,
   StageActivities,
   StageCounts,
 } from "../../../proto/messages/sidecar.ts";
 import { systemClock } from "../../base/clock.ts";
 import { shortReason } from "../../core/flow/recent_errors.ts";
+import type { ReplicaFailure } from "../../core/flow/stages/failing_replicas.ts";
 import { rateWindowMs } from "../../core/monitoring/limits.ts";
 import { mergedRelated } from "../../base/related.ts";
 
@@ -93,16 +95,16 @@ function countsOf(stage: StageReport, nowMs: number): StageCounts {
     sent: Object.fromEntries(sent ?? []),
     ...replayed > 0 && { replayed },
     ...nowMs - settledMs <= rateWindowMs && { hasSettled: true },
-    failing: (failing ?? []).map((
-      { replica, failure, errors, isAway, atMs },
-    ) => ({
-      id: replica.id,
-      trouble: shortReason(textOf(failure)),
-      errors,
-      isAway,
-      ageMs: nowMs - atMs,
-    })),
+    ...failing && { failing: failing.map((it) => replicaOf(it, nowMs)) },
   };
+}
+
+function replicaOf(
+  { replica, failure, errors, isAway, atMs }: ReplicaFailure,
+  nowMs: number,
+): FailingReplica {
+  const trouble = shortReason(textOf(failure));
+  return { id: replica.id, trouble, errors, isAway, ageMs: nowMs - atMs };
 }
 
 /** Combines the status of a stage from two processes. */
