@@ -125,6 +125,13 @@ export class Ledger {
     );
   }
 
+  /** The orders that these sinks lack, in whole or in part. */
+  owedOrders(sinks: readonly string[]): Order[] {
+    return this.orders.filter(({ tallies }) =>
+      tallies.some((it) => sinks.includes(it.sink) && isOwed(it))
+    );
+  }
+
   /** The broken rules, except those about waiting. */
   faults(): string[] {
     const excess = (orders: readonly Order[]) =>

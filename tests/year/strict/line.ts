@@ -79,6 +79,10 @@ export class Line {
     return this.#readers.map(({ name }) => idOf(name, this.#editions.name));
   }
 
+  get isPaused(): boolean {
+    return this.#state.isPaused;
+  }
+
   /** Delivers a first wave. The trouble begins after it. */
   async start(stack: AsyncDisposableStack): Promise<void> {
     this.#feed = await feeds[this.plan.source]({
@@ -126,6 +130,19 @@ export class Line {
     await this.#deliver(this.#healthySinks);
     await this.#place.time.pass(quietMs);
     await this.#judge();
+  }
+
+  /** Replays the dead letters if they can pass, or else sends a wave. Returns the number of these records. */
+  async probe(): Promise<number> {
+    const { orders, sinks } = this.ledger;
+    const before = orders.length;
+    const mayPass = !this.isPaused &&
+      this.#healthySinks.length === sinks.length;
+    const letters = mayPass ? this.#letters.length : 0;
+    if (letters > 0) await this.#unlessStuck(this.#work("replay"));
+    else this.send();
+    await this.check();
+    return letters + orders.length - before;
   }
 
   /** Resumes the line and mends its sink. Every record must arrive. */

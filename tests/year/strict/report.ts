@@ -70,5 +70,6 @@ export function describe(place: PlaceName, failure: Failure): string {
 }
 
 function commandOf(plan: SeasonPlan): string {
-  return `deno task kills strict --plan '${JSON.stringify(plan)}'`;
+  const labels = Deno.args.includes("--labels") ? " --labels" : "";
+  return `deno task kills strict${labels} --plan '${JSON.stringify(plan)}'`;
 }

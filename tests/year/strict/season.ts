@@ -12,7 +12,7 @@ import {
 } from "./plan.ts";
 
 export interface SeasonOptions {
-  /** Also compares the states of the pipelines with the sinks' counts. */
+  /** Also compares the states, rates and backlogs on the dashboard with the sinks' counts. */
   readonly checksLabels: boolean;
   /** Called at once, with the log of the processes so far. */
   readonly onFailure?: (failure: Failure, log: readonly string[]) => void;
