@@ -12,6 +12,7 @@ import { timeoutMsMax } from "../base/limits.ts";
 import { leaderKey, requestIdKey } from "../base/metadata_keys.ts";
 import { type Access, anonymous } from "../core/net/access/access.ts";
 import { permittedAt } from "../core/net/access/method_roles.ts";
+import { confirmedKey } from "../core/net/confirmed.ts";
 import { onlyItem } from "../core/net/only_item.ts";
 import { isReset } from "../core/net/reopening.ts";
 import type { CallContext, Handlers } from "../core/net/rpc/handler.ts";
@@ -93,6 +94,7 @@ export class RouterPass {
    */
   #optionsOf(path: string, { metadata, signal }: CallContext): CallOptions {
     const requestId = metadata[requestIdKey]?.[0];
+    const confirmed = metadata[confirmedKey]?.[0];
     const vouches = this.#access.isRequired &&
       permittedAt(path).includes("source");
     const authorization = metadata.authorization?.[0] ??
@@ -101,6 +103,7 @@ export class RouterPass {
       signal,
       metadata: {
         ...requestId && { [requestIdKey]: requestId },
+        ...confirmed && { [confirmedKey]: confirmed },
         ...authorization !== undefined && { authorization },
       },
     };

@@ -80,6 +80,16 @@ export const bufferMutants: readonly Mutant[] = [
     filter: "only after a confirmation",
   },
   {
+    name: "a restore drains kept records without a confirmation",
+    edits: [{
+      file: "lib/router/handlers/admin/edits/restored_buffers.ts",
+      from: "await this.#hosted.drainedRecords(before, plan)",
+      to: "undefined",
+    }],
+    job: "integration/disk/commands",
+    filter: "a restore drains no kept",
+  },
+  {
     name: "disk buffer outlives its pipeline after a kill",
     edits: [{
       file: "lib/router/hosting/stages/hosted_lifecycle.ts",

@@ -2,6 +2,7 @@
 import { existsSync, globSync } from "node:fs";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "../../../lib/pipelines/apply/admin_client.ts";
+import { Sidecar } from "../../../lib/sidecar/sidecar.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
@@ -103,6 +104,29 @@ Deno.test("a drain deletes kept records only after a confirmation, and apply nam
   assertMatch(unkept.stderr, /The drain deletes them/);
 });
 
+Deno.test("a sidecar passes the confirmation of a drain to its router", async () => {
+  await using shop = await new Shop().start();
+  await using router = await EmbeddedRouter.start();
+  await router.apply(shop.file({ disk: { keep: "7d" } }));
+  await shop.push(router.url, 5);
+  await shop.delivered();
+  await using sidecar = new Sidecar({
+    sidecarId: "pod",
+    routers: [router.url],
+    grpcAddr: "127.0.0.1:0",
+    settings: { drainTimeoutMs: 1 },
+    services: [{ name: "pod", type: "source" }],
+  });
+  const { grpc } = await sidecar.start();
+  const file = `${router.folder}/draining.yaml`;
+  const draining = shop.file({ disk: { keep: "7d", drain: true } });
+  await Deno.writeTextFile(file, draining);
+  const apply = ["apply", "-f", file, "--router", `http://${grpc}`];
+  assertMatch((await ctl(apply)).stderr, /needs a confirmation/);
+  const { code, stderr } = await ctl([...apply, "--yes"]);
+  assertEquals(code, 0, stderr);
+});
+
 Deno.test("other partitions wait until a drain has deleted the kept records", async () => {
   await using shop = await new Shop().start();
   await using router = await EmbeddedRouter.start();
@@ -195,6 +219,31 @@ Deno.test("a restore waits for the drain of a buffer that it would leave unread"
       assertEquals(gaps.stdout.trim(), "[]");
     });
   }
+});
+
+Deno.test("a restore drains no kept records before a confirmation", async () => {
+  await using shop = await new Shop().start();
+  await using router = await EmbeddedRouter.start();
+  const restore = () => router.ctl("backup", "restore", "monday");
+  const draining = shop.file({ disk: { keep: "7d", drain: true } });
+  await router.apply(draining);
+  await router.ctl("backup", "create", "monday");
+  await router.apply(shop.file({ disk: { keep: "7d" } }));
+  await shop.push(router.url, 5);
+  await shop.delivered();
+
+  assertMatch(
+    (await restore()).stderr,
+    /sets "drain" in pipeline "orders", and the buffer keeps 5 records.*--yes/,
+  );
+  shop.arrived.clear();
+  await router.ctl("offsets", "reset", "orders/in", "--to=earliest", "--yes");
+  await shop.delivered();
+
+  await router.tryApply(draining);
+  await router.ctl("apply", "-f", "pipeline.yaml", "--yes");
+  const { code, stderr } = await restore();
+  assertEquals(code, 0, stderr);
 });
 
 Deno.test("a restore removes no pipeline whose buffer holds records", async () => {

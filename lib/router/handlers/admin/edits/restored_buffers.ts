@@ -2,6 +2,7 @@
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import type { HostedLifecycle } from "../../../hosting/stages/hosted_lifecycle.ts";
 import type { PipelinesView } from "../../../../core/cluster/state/pipelines.ts";
+import { drainLoss } from "../../../../pipelines/plan/checks/buffer_checks.ts";
 import type { Plan } from "../../../../pipelines/plan/plan.ts";
 import { shownId } from "../../../../pipelines/plan/shown_ids.ts";
 import { hostedPlans } from "../../../../pipelines/plan/stored_plan.ts";
@@ -30,14 +31,23 @@ export class RestoredBuffers {
       .filter(({ config }) => config.buffer && !byId.has(config.id));
   }
 
-  /** Throws FailedPrecondition if the restore could leave records in a buffer. */
+  /** Throws FailedPrecondition if the restore could leave records in a buffer, or drain those that it keeps. */
   async require(snapshotId: string): Promise<void> {
     const reasons: string[] = [];
     for (const { before, plan } of this.#edits) {
       const name = quote(shownId(before.config));
-      for (const fault of await this.#hosted.bufferFaults(before, plan)) {
+      const faults = await this.#hosted.bufferFaults(before, plan);
+      for (const fault of faults) {
         reasons.push(`The buffer of pipeline ${name} ${fault.description}`);
       }
+      if (faults.length > 0) continue;
+      const kept = await this.#hosted.drainedRecords(before, plan);
+      if (kept === undefined) continue;
+      reasons.push(
+        `The snapshot sets "drain" in pipeline ${name}, and ${
+          drainLoss(kept)
+        }. To confirm, first apply the pipeline with "drain: true" and --yes`,
+      );
     }
     for (const plan of this.#removed) {
       const held = await this.#hosted.holds(plan);
