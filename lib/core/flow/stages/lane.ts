@@ -58,6 +58,11 @@ export class Lane implements BatchLane {
     return [...new Set(this.#window.map(({ run }) => run))];
   }
 
+  /** Finished records that wait for an earlier one. */
+  get heldForOrder(): number {
+    return this.runs.reduce((sum, { batch }) => sum + batch.heldForOrder, 0);
+  }
+
   get open(): number {
     return this.#window.length;
   }

@@ -138,8 +138,7 @@ export class StageRun implements LaneStage {
 
   /** Finished records that wait for an earlier one of their lane. */
   get heldForOrder(): number {
-    return this.#lanes.flatMap(({ runs }) => runs)
-      .reduce((sum, { batch }) => sum + batch.heldForOrder, 0);
+    return this.#lanes.reduce((sum, lane) => sum + lane.heldForOrder, 0);
   }
 
   /** Time since the oldest of its records arrived. 0 if there is none. */
