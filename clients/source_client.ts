@@ -248,6 +248,8 @@ export class SourceClient implements AsyncDisposable {
     const mayBeRetried = pushed.areFresh &&
       records.some(({ id }) => id?.idempotencyKey);
     const series = this.#series.get(records);
+    // A subclass can push a rejected batch again, and the router would reject its series for ever.
+    this.#series.delete(records);
     const settled = mayBeRetried
       ? this.#retries.push(pushed.records, options, series)
       : this.#queue.add({ ...pushed, series }, options);

@@ -119,3 +119,19 @@ for (const isNumbered of [false, true]) {
     assertEquals(stored, [1, 2]);
   });
 }
+
+Deno.test("pushAll ends if an override of push repeats a rejected batch after a resume", async () => {
+  await using setup = await RouterSetup.start();
+  const admin = await setup.admin();
+  await admin.createPipeline({ ...line("store"), enabled: false });
+  const stored = await setup.store();
+  const source = await setup.source();
+  const push = source.push.bind(source);
+  source.push = (...call) =>
+    push(...call).catch(async () => {
+      await admin.enablePipeline("line");
+      return await push(...call);
+    });
+  await source.pushAll(numbers(1));
+  assertEquals(stored, [1]);
+});
