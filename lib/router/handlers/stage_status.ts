@@ -94,7 +94,7 @@ function countsOf(stage: StageReport, nowMs: number): StageCounts {
     latencies: [...latency.counts],
     sent: Object.fromEntries(sent ?? []),
     ...replayed > 0 && { replayed },
-    ...nowMs - settledMs <= rateWindowMs && { hasSettled: true },
+    hasSettled: nowMs - settledMs <= rateWindowMs,
     ...failing && { failing: failing.map((it) => replicaOf(it, nowMs)) },
   };
 }
