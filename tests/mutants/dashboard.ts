@@ -219,7 +219,7 @@ export const dashboardMutants: readonly Mutant[] = [
     "a service that refuses each record is healthy",
     "lib/router/dashboard/true_states",
     "lib/core/flow/stages/record_retries.ts",
-    "sent.length > 0 && failing.length > 0",
+    'hint !== "quota" && stage.hasTimeout',
     "false",
   ),
   mutant(
