@@ -79,6 +79,8 @@ export const parts = {
   "./commands/serve/serve": () => import("./commands/serve/serve.ts"),
   "./commands/services/check_service": () =>
     import("./commands/services/check_service.ts"),
+  "./commands/services/checkpoints": () =>
+    import("./commands/services/checkpoints.ts"),
   "./commands/services/proto": () => import("./commands/services/proto.ts"),
   "./session": () => import("./session.ts"),
   "./commands/sources/gaps": () => import("./commands/sources/gaps.ts"),
