@@ -39,17 +39,19 @@ async function changeInDashboard(origin: string, held: string): Promise<void> {
       method: "POST",
       headers,
     });
-    assert(answer.ok, await answer.text());
-    return answer.headers;
+    const text = await answer.text();
+    assert(answer.ok, text);
+    return { headers: answer.headers, text };
   };
   const login = await post("login", {
     authorization: `Bearer ${tokenOf("operator")}`,
   });
-  const cookie = login.get("set-cookie")!.split(";")[0];
+  const cookie = login.headers.get("set-cookie")!.split(";")[0];
+  const queries: Record<string, string> = { aside: held };
   for (const path of Object.keys(dashboardChanges)) {
-    await post(`${path}?${path === "aside" ? held : "pipeline=rows"}`, {
-      cookie,
-    });
+    const query = queries[path] ?? "pipeline=rows";
+    const { text } = await post(`${path}?${query}`, { cookie });
+    if (path === "replay") queries.cancel = `replay=${JSON.parse(text).id}`;
   }
 }
 
@@ -114,7 +116,7 @@ testOrSkip(
     };
     await sql`create table t (n int primary key, at timestamptz not null)`;
     await sql`insert into t values (1, '2020-01-02')`;
-    await sql`create table picky (n int primary key check (n < 0))`;
+    await sql`create table picky (n int primary key check (n < 0), at timestamptz)`;
     const dashboard = await start(1);
 
     await apply("mirror", { tables: ["t"], existing_rows: true }, {
@@ -150,7 +152,6 @@ testOrSkip(
     await attempt("letters replay --pipeline rows");
     const [job] = JSON.parse((await attempt("letters replays -o json")).stdout);
     await run(`letters cancel ${job.replay_id}`);
-    await run("letters discard --pipeline rows --yes");
 
     await using picky = await pickySink(1, 2);
     const out = { sink: { url: picky.url } };
@@ -234,10 +235,13 @@ testOrSkip(
     }
     assertMatch(log, /^create pipeline=left .*\ncreate pipeline=right /m);
     for (const action of Object.values(dashboardChanges)) {
+      const subject = action === dashboardChanges.cancel
+        ? "replay="
+        : "pipeline=(rows|held)";
       assertMatch(
         log,
         new RegExp(
-          `^${action} .*pipeline=(rows|held).* by=operator \\(dashboard\\)$`,
+          `^${action} .*${subject}.* by=operator \\(dashboard\\)$`,
           "m",
         ),
       );
