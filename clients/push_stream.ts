@@ -56,6 +56,8 @@ export class PushStream {
   /** The number of records that were sent before the last receipt that was requested, and received. */
   #asked = -1;
   #received = -1;
+  /** The same number for the first receipt that was requested with nothing left to send. */
+  #backlog = Infinity;
   /** Consecutive acks with records to send again. */
   #refusals = 0;
   /** Whether a batch was sent after the last ack. */
@@ -92,6 +94,7 @@ export class PushStream {
       lastedMs: systemClock.monotonicMs() - this.#openedMs,
       hasReceipt: this.#received >= 0,
       hasArrived: this.#unanswered === 0 || this.#received === this.#records,
+      hasCaughtUp: this.#received >= this.#backlog,
       isUsedUp: this.#isUsedUp,
     };
   }
@@ -162,8 +165,9 @@ export class PushStream {
       }
       if (this.#isEnding) return;
       // An accepted batch gets its acks late if a sink is down, but a refusal comes before the receipt.
+      const isUnproven = !this.#acked || this.#backlog === Infinity;
       const wantsReceipt = isProbing && this.#ledger.hasUnsent ||
-        quota.wantsReceipts && !this.#acked && this.#unanswered > 0;
+        quota.wantsReceipts && isUnproven && this.#unanswered > 0;
       if (wantsReceipt && this.#asked < this.#records) {
         yield this.#askForReceipt();
         continue;
@@ -205,6 +209,9 @@ export class PushStream {
 
   #askForReceipt(): PushBatch {
     this.#asked = this.#records;
+    if (this.#records > 0 && !this.#ledger.hasUnsent) {
+      this.#backlog = Math.min(this.#backlog, this.#records);
+    }
     return { batchId: `${receipt}${this.#records}`, records: [] };
   }
 

@@ -28,6 +28,8 @@ export interface StreamSummary {
   readonly hasReceipt: boolean;
   /** True if all records are known to have reached the router. */
   readonly hasArrived: boolean;
+  /** True if all records that the producer had at some time are known to have reached the router. */
+  readonly hasCaughtUp: boolean;
   /** True if the stream ended its requests at the quota. */
   readonly isUsedUp: boolean;
 }
@@ -70,6 +72,8 @@ export class StreamQuota {
       if (--this.#holds < 0) this.bytes *= 2;
       return "used up";
     }
+    // No limit has kept the records of the last cut from passing. A quota would let new ones wait behind a blocked one.
+    if (stream.hasCaughtUp) this.#cuts = this.#recordCuts = 0;
     // One cut is usually a restart.
     if (++this.#cuts === 1) return "unchanged";
     if (stream.records > 1) {

@@ -495,3 +495,31 @@ Deno.test("pushes of one turn share a batch, and each ends with its own ack", as
   await slow;
   assertEquals(batches, ["lone", "slow quick"]);
 });
+
+Deno.test("a client sends on after restarts, while its first record has no ack", async () => {
+  let streams = 0;
+  let last = 0n;
+  let caughtUp = 0;
+  const transport = new Loopback().add(router, {
+    /** Acks no record, and ends without an error at the records 4 and 7, as a router that stops. */
+    async *pushRecords(requests) {
+      const stopsAt = [4n, 7n][streams++];
+      yield { credits: { credits: 100n } };
+      for await (const { batch } of requests) {
+        const { batchId, records } = batch!;
+        if (records.length === 0) yield { ack: { batchId } };
+        last = records.at(-1)?.id?.sequenceNumber ?? last;
+        if (last === stopsAt) return;
+        if (records.length === 0) caughtUp = streams;
+      }
+    },
+  });
+  await using client = new SourceClient(transport, "orders");
+  for (const record of records(9)) {
+    client.push([record]).catch(() => {});
+    const number = record.id!.sequenceNumber;
+    await until(() => last === number);
+    if (number === 4n) await until(() => caughtUp === 2);
+  }
+  assertEquals(streams, 3);
+});

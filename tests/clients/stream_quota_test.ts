@@ -14,6 +14,7 @@ const cut: StreamSummary = {
   lastedMs: 20,
   hasReceipt: false,
   hasArrived: false,
+  hasCaughtUp: false,
   isUsedUp: false,
 };
 

@@ -78,4 +78,13 @@ export const clientMutants: readonly Mutant[] = [{
     from: "if (isAccepted) this.#refusals = 0;",
     to: "",
   }],
+}, {
+  name: "client: after two restarts, new records wait behind a blocked one",
+  job: "clients/source_client",
+  filter: "sends on after restarts",
+  edits: [{
+    file: "clients/stream_quota.ts",
+    from: "if (stream.hasCaughtUp)",
+    to: "if (false)",
+  }],
 }];
