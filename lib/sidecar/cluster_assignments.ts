@@ -82,6 +82,8 @@ export class ClusterAssignments {
   /** Whether there is work to do before the pause ends, and how to end the pause. */
   #hurry = false;
   #wake: () => void = () => {};
+  /** The callers of `refresh` that wait. */
+  readonly #refreshing: Set<() => void> = new Set();
   readonly #registered = Promise.withResolvers<void>();
   #working: Promise<unknown> | undefined;
 
@@ -111,6 +113,7 @@ export class ClusterAssignments {
   async close(timeoutMs: number): Promise<void> {
     this.#closing.abort();
     this.#wake();
+    this.#refreshing.forEach((wake) => wake());
     this.#registered.resolve();
     await this.#working;
     await this.#deregister(false, timeoutMs);
@@ -138,10 +141,12 @@ export class ClusterAssignments {
     let failures = 0;
     while (!signal.aborted) {
       this.#hurry = false;
+      const waiting = [...this.#refreshing];
       try {
         if (this.#registrationId === "") await this.#register();
         else await this.#beat();
         failures = 0;
+        if (this.#registrationId !== "") waiting.forEach((wake) => wake());
       } catch (error) {
         if (signal.aborted) return;
         if (isBeyondLimits(error)) return this.#dismiss(refused(error));
@@ -300,6 +305,16 @@ export class ClusterAssignments {
   nudge(): void {
     this.#hurry = true;
     this.#wake();
+  }
+
+  /** Resolves when the assignments are as new as this call, after `timeoutMs`, or when closed. */
+  async refresh(timeoutMs: number): Promise<void> {
+    if (this.#closing.signal.aborted) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#refreshing.add(resolve);
+    this.nudge();
+    await inTime(timeoutMs, promise);
+    this.#refreshing.delete(resolve);
   }
 
   async #pause(ms: number): Promise<void> {

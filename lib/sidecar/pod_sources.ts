@@ -18,11 +18,12 @@ import { RouterPass } from "./router_pass.ts";
 import { addRouterServices } from "./router_services.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";
 import type { ResolvedSidecarOptions } from "./sidecar_options.ts";
-import { SourcePlaces } from "./source_places.ts";
+import { SourcePlaces, type SourcePlacesParts } from "./source_places.ts";
 
 export interface PodSourcesParts
   extends
-    Pick<PodPullsParts, "services" | "channels" | "nameInPod" | "progress"> {
+    Pick<PodPullsParts, "services" | "channels" | "nameInPod" | "progress">,
+    Pick<SourcePlacesParts, "refreshAssignments"> {
   readonly options: ResolvedSidecarOptions;
   readonly cluster: RouterChannel;
   readonly flow: Flow;

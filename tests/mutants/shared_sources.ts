@@ -74,6 +74,15 @@ export const sharedSourceMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "shared sources: a resume moves a sidecar's stuck records to a router",
+  job: "lib/sidecar/source_places",
+  filter: "keeps stuck records",
+  edits: [{
+    file: "lib/sidecar/source_places.ts",
+    from: "if (!mayBeEarly) return needs;",
+    to: "if (needs) return needs;",
+  }],
+}, {
   name: "shared sources: a sidecar in doubt lets records in",
   job: "lib/sidecar/source_places",
   filter: "holds a source whose pipelines",

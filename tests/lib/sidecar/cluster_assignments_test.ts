@@ -97,6 +97,29 @@ Deno.test("a sidecar registers again, once, if its data have changed", async () 
   });
 });
 
+Deno.test("a refresh of the assignments waits for a heartbeat that begins after it", async () => {
+  const firstAnswer = Promise.withResolvers<void>();
+  let beats = 0;
+  await coordinated(
+    {
+      registerSidecar: () => ({ success: true, registrationId: "r" }),
+      heartbeat: async () => {
+        if (++beats === 1) await firstAnswer.promise;
+        return { acknowledged: true };
+      },
+    },
+    { heartbeatIntervalMs: 600_000 },
+    async (assignments) => {
+      assignments.nudge();
+      await until(() => beats === 1);
+      const refreshed = assignments.refresh(600_000);
+      firstAnswer.resolve();
+      await refreshed;
+      assertEquals(beats, 2);
+    },
+  );
+});
+
 Deno.test("a sidecar whose registration was lost registers with a new request id, and repeats its drain", async () => {
   const requestIds: unknown[] = [];
   const told: string[] = [];

@@ -10,6 +10,8 @@ function setUp() {
   const facts = {
     pipelineIds: ["line"],
     here: ["line"],
+    /** The pipelines that the next heartbeat brings. */
+    coming: [] as string[],
     isOwn: false,
     holds: 0,
     hasFunction: false,
@@ -42,6 +44,10 @@ function setUp() {
         steps.push("give up");
       },
       commitOffsets: () => Promise.resolve(void steps.push("commit")),
+    },
+    refreshAssignments: () => {
+      facts.here.push(...facts.coming.splice(0));
+      return Promise.resolve();
     },
     onChange: () => {},
   });
@@ -98,6 +104,21 @@ Deno.test("SourcePlaces admits no batch of an open stream to a new pipeline for 
   places.look([]);
   assertEquals(facts.holds, 1);
   assertEquals([await places.find("shop", ""), facts.holds], ["router", 0]);
+});
+
+Deno.test("SourcePlaces passes no stream that opens before the first assignments", async () => {
+  const { places, facts } = setUp();
+  Object.assign(facts, { here: [], coming: ["line"] });
+  assertEquals(await places.find("shop", ""), "pod");
+});
+
+Deno.test("SourcePlaces keeps stuck records if a router names a pipeline before its assignment is here", async () => {
+  const { places, facts, steps, user } = setUp();
+  await places.find("shop", "", user);
+  Object.assign(facts, { here: [], coming: ["line"], records: 5 });
+  assertEquals([await places.find("shop", ""), steps], ["pod", []]);
+  facts.pipelineIds.push("elsewhere");
+  assertEquals(await places.find("shop", ""), "router");
 });
 
 for (const [records, ...between] of [[0], [5, "abandon", "give up"]]) {
