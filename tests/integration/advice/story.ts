@@ -11,7 +11,7 @@ import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { Database } from "../replace/databases.ts";
-import { Model } from "./model.ts";
+import { Model, needsCopy } from "./model.ts";
 import { type Row, Shop } from "./shop.ts";
 import { type Setting, User } from "./user.ts";
 
@@ -76,13 +76,18 @@ export class Story implements AsyncDisposable {
     const { kind, appends } = this.#setting;
     const keepsAll = kind === "changes" && appends;
     if (keepsAll) this.#model.require(await this.#changedRows());
+    const statements: string[] = [];
     for (let n = 0; n < changes; n++) {
       const statement = await this.#shop.change();
+      statements.push(statement);
       this.diary.push(statement);
       if (kind === "query" && statement.startsWith("alter")) {
         this.#model.mayRepeat = true;
       }
       if (keepsAll) this.#model.require(await this.#changedRows());
+    }
+    if (keepsAll && needsCopy(statements)) {
+      this.#model.copy(await this.#shop.rows());
     }
     if (kind === "changes") return;
     const hasAll = this.#user.exportsAll || kind === "query";
