@@ -74,9 +74,9 @@ export const sharedSourceMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "shared sources: a resume moves a sidecar's stuck records to a router",
+  name: "shared sources: a source moves before its assignment can come",
   job: "lib/sidecar/source_places",
-  filter: "keeps stuck records",
+  filter: "before the first assignments",
   edits: [{
     file: "lib/sidecar/source_places.ts",
     from: "if (!mayBeEarly) return needs;",
