@@ -88,7 +88,11 @@ export abstract class Session extends EventEmitter implements ConnectionEvents {
     this.#handshake.unref();
     socket.setNoDelay(true);
     readSocket(socket, (chunk) => this.#read(chunk));
-    socket.on("error", (error: Error) => this.destroy(error));
+    socket.on("error", (error: Error) => {
+      // After an alert of TLS, the socket stays open, but never finishes a write.
+      socket.destroy();
+      this.destroy(error);
+    });
     socket.on("end", () => this.destroy());
     socket.on("close", () => this.destroy());
     this.connection.begin();
