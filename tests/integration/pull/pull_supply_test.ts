@@ -200,11 +200,14 @@ test("a router gets the records of a consumer that left, also if it pulled later
   await using second = await startFed(stored);
   {
     await using other = await Consumer.connect(first.url, { maxInFlight: 5 });
-    assertEquals((await other.next())?.records.map(numberOf), [1, 2, 3, 4, 5]);
+    const { records } = (await other.next())!;
+    assertEquals(records.map(numberOf), [1, 2, 3, 4, 5]);
     await second.registerSource(sourceId, first.url, sourceId);
     const positions = await second.checkpoints();
+    // The sink gets several batches, and the router can store a position after each.
+    const afterAll = records[0]!.id!.sequenceNumber + 20n;
     await until(async () =>
-      (await positions.resumePositions(sourceId)).size === 1
+      (await positions.resumePositions(sourceId)).get(0) === afterAll
     );
     assertEquals(stored.length, 15);
   }
