@@ -42,7 +42,12 @@ for (const found of [false, true]) {
   test(`a sink in a pod that drops duplicates, ${how}, gets the same idempotency key with each retry`, async () => {
     await using setup = await RouterSetup.start();
     const admin = await setup.admin();
-    await admin.createPipeline(line("store"));
+    const { stages: [numbersStage, storeStage], ...rest } = line("store");
+    const retry = { maxBackoff: { seconds: 0n, nanos: 100_000_000 } };
+    await admin.createPipeline({
+      ...rest,
+      stages: [numbersStage!, { ...storeStage!, retry }],
+    });
     const [port] = freePorts(1);
     const keys = new Map<number, Set<string>>();
     let calls = 0;
