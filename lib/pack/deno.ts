@@ -17,7 +17,7 @@ import {
   sourceFiles,
   writeFile,
 } from "./package_files.ts";
-import { serverV8Flags } from "../cli/process/v8_flags.ts";
+import { v8Flags } from "../cli/process/v8_flags.ts";
 import { runStaged } from "./run_staged.ts";
 
 warnAboutRelease();
@@ -42,7 +42,7 @@ function argumentsFor(stage: string): readonly string[] {
         "--allow-all",
         "--no-check",
         "--exclude-unused-npm",
-        `--v8-flags=${serverV8Flags()}`,
+        `--v8-flags=${v8Flags()}`,
         ...flags,
         manifest.exports["./conveyor"],
       ];
@@ -103,7 +103,7 @@ function setVariables(): void {
   if (!existsSync(script)) return;
   const text = Deno.readTextFileSync(script);
   const lines = `export DENO_NO_UPDATE_CHECK=1
-case "$1" in serve | sidecar) export DENO_V8_FLAGS="\${DENO_V8_FLAGS-${serverV8Flags()}}" ;; esac
+export DENO_V8_FLAGS="\${DENO_V8_FLAGS-${v8Flags()}}"
 `;
   writeFile(script, text.replace(/^#!.*\n/, (first) => first + lines));
 }

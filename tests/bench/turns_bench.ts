@@ -3,7 +3,7 @@
  * `deno task bench turns`: the longest turn of the main thread in each of three routers, during Raft snapshots,
  * scrapes and backups. It fails if a turn takes more than 50 ms of CPU time. Wall time needs an idle machine.
  */
-import { serverV8Flags } from "../../lib/cli/process/v8_flags.ts";
+import { v8Flags } from "../../lib/cli/process/v8_flags.ts";
 import { assert } from "@std/assert";
 import { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import { pause } from "../../lib/base/pause.ts";
@@ -20,7 +20,7 @@ await using pods = new Pods(3);
 for (const pod of pods.all) {
   pod.start({
     deno: ["-A", `--preload=${import.meta.resolve("./turns/probe.ts")}`],
-    env: { DENO_V8_FLAGS: serverV8Flags() },
+    env: { DENO_V8_FLAGS: v8Flags() },
     // The probe cannot reach the store of a bundle.
     script: "server.ts",
   });

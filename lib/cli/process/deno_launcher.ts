@@ -12,7 +12,7 @@ import { exitCodes } from "../../base/exit_codes.ts";
 import { print, systemCodeOf, thisSystem } from "../../base/platform.ts";
 import { denoAdvice } from "../../base/systems.ts";
 import { launcherVariable } from "./launcher_watch.ts";
-import { v8FlagsFor } from "./v8_flags.ts";
+import { v8Arguments } from "./v8_flags.ts";
 import { packagedDeno } from "../../pipelines/files/packaged_deno.ts";
 
 const isWindows = process.platform === "win32";
@@ -33,10 +33,7 @@ export async function runInDeno(
   program: string = process.argv[1]!,
 ): Promise<number> {
   const words = process.argv.slice(2);
-  const flags = [
-    ...denoFlags,
-    ...v8FlagsFor(words[0], process.env.DENO_V8_FLAGS),
-  ];
+  const flags = [...denoFlags, ...v8Arguments(process.env.DENO_V8_FLAGS)];
   const args = ["run", ...flags, realpathSync(program), ...words];
   const packaged = packagedDeno();
   const pipes = words.flatMap((word) => descriptorPath.exec(word)?.[1] ?? [])

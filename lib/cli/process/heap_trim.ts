@@ -1,6 +1,6 @@
 /**
  * Returns the unused heap of the main thread to the system, by a full collection. That stops every pipeline, so a
- * server does it only at its start, and when its memory is tight. `serverV8Flags` keeps its heap small in between.
+ * server does it only at its start, and when its memory is tight. `v8Flags` keeps its heap small in between.
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";

@@ -1,8 +1,13 @@
 // Pure
-/** The flags of V8 with which we start Deno. Deno ignores such flags once it runs. */
+/**
+ * The flags of V8 with which we start Deno. Deno ignores such flags once it runs.
+ *
+ * All commands get the same flags, because V8 refuses code that was cached under other flags. With two sets, a router
+ * and `status` would each compile their common files again after the other.
+ */
 
-/** Each flag of a server, with the pattern of the user's flags that replace it. */
-const serverFlags: readonly (readonly [flag: string, replacedBy: RegExp])[] = [
+/** Each flag, with the pattern of the user's flags that replace it. */
+const flags: readonly (readonly [flag: string, replacedBy: RegExp])[] = [
   // Under the lightest steady load, V8 would let the young generation grow to 64 MiB.
   // `--max-heap-size` sets that size too, and V8 can abort if it gets both.
   ["--max-semi-space-size=8", /semi.space|max.heap.size/],
@@ -12,19 +17,14 @@ const serverFlags: readonly (readonly [flag: string, replacedBy: RegExp])[] = [
   ["--concurrent-turbofan-max-threads=1", /turbofan.max.threads/],
 ];
 
-/** The flags of a server, with commas between them. `own` is the user's `DENO_V8_FLAGS`, which Deno ranks below its command line. */
-export function serverV8Flags(own = ""): string {
-  return serverFlags.filter(([, replacedBy]) => !replacedBy.test(own))
+/** The flags, with commas between them. `own` is the user's `DENO_V8_FLAGS`, which Deno ranks below its command line. */
+export function v8Flags(own = ""): string {
+  return flags.filter(([, replacedBy]) => !replacedBy.test(own))
     .map(([flag]) => flag).join(",");
 }
 
-/** Deno's flags for a command. */
-export function v8FlagsFor(
-  command: string | undefined,
-  own = "",
-): readonly string[] {
-  const isServer = command === "serve" || command === "sidecar";
-  // Without `--no-lazy`, the code cache lacks each function that is compiled at its first call. It takes about 10 MiB.
-  const flags = isServer ? serverV8Flags(own) : "--no-lazy";
-  return flags === "" ? [] : [`--v8-flags=${flags}`];
+/** The same flags as arguments of Deno. */
+export function v8Arguments(own = ""): readonly string[] {
+  const list = v8Flags(own);
+  return list === "" ? [] : [`--v8-flags=${list}`];
 }

@@ -1,6 +1,6 @@
 /** The program `conveyor`, as `deno install -g` makes it from a checkout. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { serverV8Flags } from "../../../lib/cli/process/v8_flags.ts";
+import { v8Flags } from "../../../lib/cli/process/v8_flags.ts";
 import { checkout } from "../../../lib/pack/package_files.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
@@ -28,6 +28,6 @@ Deno.test("conveyor has the commands of ctl, the servers and completion, in any 
         unset DENO_NO_UPDATE_CHECK DENO_V8_FLAGS
         conveyor; conveyor serve; DENO_V8_FLAGS=--own conveyor sidecar`,
       ),
-      `1\n1 ${serverV8Flags()}\n1 --own\n`,
+      `1 ${v8Flags()}\n1 ${v8Flags()}\n1 --own\n`,
     );
   }));

@@ -1,32 +1,28 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import {
-  serverV8Flags,
-  v8FlagsFor,
-} from "../../../../lib/cli/process/v8_flags.ts";
+import { v8Arguments, v8Flags } from "../../../../lib/cli/process/v8_flags.ts";
 
-Deno.test("v8FlagsFor() gives a server each flag that the user has not replaced", () => {
+Deno.test("v8Arguments() gives each flag that the user has not replaced", () => {
   const young = "--max-semi-space-size=8";
   const marking = "--no-incremental-marking-task";
   const threads = "--concurrent-turbofan-max-threads=1";
   const all = [`--v8-flags=${young},${marking},${threads}`];
-  assertEquals(v8FlagsFor("serve"), all);
-  assertEquals(v8FlagsFor("sidecar", "--heap-growing-percent=50"), all);
+  assertEquals(v8Arguments(), all);
+  assertEquals(v8Arguments("--heap-growing-percent=50"), all);
   for (const own of ["--max_semi_space_size=32", "--max-heap-size=512"]) {
-    assertEquals(v8FlagsFor("serve", own), [
+    assertEquals(v8Arguments(own), [
       `--v8-flags=${marking},${threads}`,
     ]);
   }
-  assertEquals(v8FlagsFor("serve", "--incremental-marking-task"), [
+  assertEquals(v8Arguments("--incremental-marking-task"), [
     `--v8-flags=${young},${threads}`,
   ]);
-  assertEquals(v8FlagsFor("serve", "--concurrent-turbofan-max-threads=4"), [
+  assertEquals(v8Arguments("--concurrent-turbofan-max-threads=4"), [
     `--v8-flags=${young},${marking}`,
   ]);
-  assertEquals(v8FlagsFor("serve", serverV8Flags()), []);
-  assertEquals(v8FlagsFor("copy"), ["--v8-flags=--no-lazy"]);
+  assertEquals(v8Arguments(v8Flags()), []);
 });
 
-Deno.test("the image, the unit of systemd and the manual have the flags of a server", () => {
+Deno.test("the image, the unit of systemd and the manual have the same flags", () => {
   const files = [
     "deploy/Dockerfile",
     "deploy/conveyor.service",
@@ -37,7 +33,7 @@ Deno.test("the image, the unit of systemd and the manual have the flags of a ser
       Deno.readTextFileSync(
         new URL(`../../../../docs/${file}`, import.meta.url),
       ),
-      `DENO_V8_FLAGS=${serverV8Flags()}`,
+      `DENO_V8_FLAGS=${v8Flags()}`,
     );
   }
 });
