@@ -27,7 +27,15 @@ export const tasks: Readonly<Record<string, Task>> = {
       library: run("tests/bench/library_bench.ts"),
       looking: run("tests/bench/looking_bench.ts"),
       memory: run("tests/bench/flow_memory.ts"),
-      micro: ["bench", "-A", "tests/bench"],
+      // With the folder, Deno would also load the other benches, of which many start at once.
+      micro: [
+        "bench",
+        "-A",
+        "--no-check",
+        "tests/bench/flow_core_bench.ts",
+        "tests/bench/record_view_bench.ts",
+        "tests/bench/routing_bench.ts",
+      ],
       cutover: run("tests/bench/cutover_bench.ts"),
       embedding: run("tests/bench/embedding_bench.ts"),
       mirror: run("tests/bench/mirror_bench.ts"),

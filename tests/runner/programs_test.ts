@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import manifest from "../../deno.json" with { type: "json" };
 import { programOf, tasks } from "./programs.ts";
@@ -22,6 +22,16 @@ Deno.test("each program of a task exists", () => {
     );
     assertEquals(files.filter((file) => !existsSync(file)), []);
   }
+});
+
+Deno.test("bench without a name runs the files that call Deno.bench, and checks no types", () => {
+  const files = globSync("tests/bench/**/*.ts")
+    .filter((path) => Deno.readTextFileSync(path).includes("Deno.bench("))
+    .map((path) => path.replaceAll("\\", "/"));
+  assertEquals(
+    programOf(tasks.bench, []),
+    ["bench", "-A", "--no-check", ...files.sort()],
+  );
 });
 
 Deno.test("a task passes arguments to its program, and returns its exit code", async () => {
