@@ -2,8 +2,8 @@
 /**
  * `deno task bench prices [--rows A,B] [--batches 1,500] [--bytes 100,100000] [--ms N]`: the CPU time of a record for
  * each feature, in µs and as a multiple of the direct path from a producer through a router to a sink service.
- * `--ms` is the measured CPU time of a row. With less, more of it is compilation. The bench fails if the wrong records
- * arrive. The row `direct-again` shows the noise.
+ * `--ms` is the measured CPU time of a row. Each cell is first warmed with a fixed number of records. The bench fails if
+ * the wrong records arrive. The row `direct-again` shows the noise.
  */
 import { assert } from "@std/assert";
 import { parseArgs } from "node:util";
@@ -12,7 +12,7 @@ import { chosen, countOf } from "./chosen.ts";
 import { Cell, type Shape } from "./prices/cell.ts";
 import * as flow from "./prices/flow_rows.ts";
 import * as letters from "./prices/letter_rows.ts";
-import { microsecondsOf, type Work } from "./prices/measure.ts";
+import { microsecondsOf, warm, type Work } from "./prices/measure.ts";
 import * as programs from "./prices/program_rows.ts";
 
 const { values: flags } = parseArgs({
@@ -35,28 +35,28 @@ type Feature = (cell: Cell) => Promise<Work>;
 /** The µs of a record for each shape, or undefined where a shape has no meaning. */
 type Prices = readonly (number | undefined)[];
 
+const unbatched = { hasBatches: false };
+/** A record of these rows costs over ten times the direct path, and dead letters stay on the disk. */
+const slow = { warmPart: 0.1 };
+
 await using router = await HostedRouter.start();
 
 async function pricesOf(
   feature: Feature,
-  { at = router, hasBatches = true, ms = roundMs } = {},
+  { at = router, hasBatches = true, ms = roundMs, warmPart = 1 } = {},
 ): Promise<Prices> {
   const prices = [];
   for (const shape of shapes) {
+    if (!hasBatches && shape.batch === 1) {
+      prices.push(undefined);
+      continue;
+    }
     await using cell = new Cell(at, shape);
-    prices.push(
-      hasBatches || shape.batch > 1
-        ? await microsecondsOf(await feature(cell), ms)
-        : undefined,
-    );
+    const work = await feature(cell);
+    await warm(work, shape.bytes, warmPart);
+    prices.push(await microsecondsOf(work, ms));
   }
   return prices;
-}
-
-/** A new process spends its first seconds on compilation. */
-async function warmPricesOf(feature: Feature, at = router): Promise<Prices> {
-  await pricesOf(feature, { at });
-  return await pricesOf(feature, { at });
 }
 
 async function traces(): Promise<Prices> {
@@ -72,23 +72,26 @@ async function traces(): Promise<Prices> {
   await using traced = await HostedRouter.start({
     env: { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint },
   });
-  const prices = await warmPricesOf(flow.direct, traced);
+  const prices = await pricesOf(flow.direct, { at: traced });
   assert(spanBytes > 0, "no span has arrived");
   return prices;
 }
 
 async function sidecar(): Promise<Prices> {
   await using row = new AsyncDisposableStack();
-  return await warmPricesOf(flow.sidecar(router, row));
+  return await pricesOf(flow.sidecar(router, row));
 }
 
 /** In a shared router, the erasure would copy the dead letters of other rows. Most of a round makes the input. */
 async function replay(): Promise<Prices> {
   await using at = await HostedRouter.start();
-  return await pricesOf(letters.replayLetters, { at, ms: 4 * roundMs });
+  return await pricesOf(letters.replayLetters, {
+    ...slow,
+    at,
+    ms: 4 * roundMs,
+  });
 }
 
-const unbatched = { hasBatches: false };
 const rows: Record<string, () => Promise<Prices>> = {
   "dedupe": () => pricesOf(flow.dedupe),
   "rate": () => pricesOf(flow.rate),
@@ -103,12 +106,13 @@ const rows: Record<string, () => Promise<Prices>> = {
   "with-ends": () => pricesOf(programs.withEnds),
   "push": () => pricesOf(programs.push, unbatched),
   "run": () => pricesOf(programs.run, unbatched),
-  "test": () => pricesOf(programs.test),
+  "test": () => pricesOf(programs.test, slow),
   "runOnce": () => pricesOf(programs.ownStages),
   "direct-again": () => pricesOf(flow.direct),
-  "make-letters": () => pricesOf(letters.makeLetters),
-  "list-letters": () => pricesOf(letters.listLetters),
-  "search-letters": () => pricesOf(letters.searchLetters, unbatched),
+  "make-letters": () => pricesOf(letters.makeLetters, slow),
+  "list-letters": () => pricesOf(letters.listLetters, slow),
+  "search-letters": () =>
+    pricesOf(letters.searchLetters, { ...slow, ...unbatched }),
   "replay-letters": replay,
 };
 
@@ -132,7 +136,7 @@ function printPrices(name: string, prices: Prices, direct: Prices): void {
 const wanted = chosen(rows, flags.rows);
 printRow("row", shapes.map(({ batch, bytes }) => `${batch} × ${bytes} B`));
 printRow("-", shapes.map(() => "-:"));
-const direct = await warmPricesOf(flow.direct);
+const direct = await pricesOf(flow.direct);
 printPrices("direct", direct, direct);
 for (const [name, measure] of wanted) {
   printPrices(name, await measure(), direct);

@@ -1,6 +1,16 @@
 /** Measures the CPU time of a record. It reads no clock, so it also works on a busy machine. */
 import { cpuMsOf, treeOf } from "../process_usage.ts";
 
+/**
+ * A warm-up ends at the first of these limits. The price of the direct path falls to a third during that many records.
+ * The other limits end it for single records and for large ones.
+ */
+const warmRecords = 600_000;
+const warmStepsMax = 5_000;
+const warmBytesMax = 300_000_000;
+/** Some rows hold the input of a whole round in memory. */
+const warmRounds = 10;
+
 /** What a cell of the table repeats. */
 export interface Work {
   /** The processes that count, with their children. */
@@ -34,13 +44,25 @@ async function round(
   return { allMs: spentMs(all) - startMs, countedMs };
 }
 
-/** Growing rounds warm the code up, until one takes about `roundMs` in all processes together. That one counts. */
+/** Lets V8 compile the code of a cell whose records have `bytes` each. `part` shortens the warm-up. */
+export async function warm(
+  work: Work,
+  bytes: number,
+  part: number,
+): Promise<void> {
+  const records = Math.min(warmRecords, warmBytesMax / bytes);
+  const steps = part * Math.min(warmStepsMax, records / work.records);
+  const stepsOfRound = Math.ceil(steps / warmRounds);
+  for (let done = 0; done < steps; done += stepsOfRound) {
+    await round(work, stepsOfRound);
+  }
+}
+
+/** The rounds grow until one takes about `roundMs` in all processes together. That one counts. */
 export async function microsecondsOf(
   work: Work,
   roundMs: number,
 ): Promise<number> {
-  // The first step loads modules.
-  await round(work, 1);
   for (let steps = 1;;) {
     const { allMs, countedMs } = await round(work, steps);
     if (allMs > 0.7 * roundMs) {
