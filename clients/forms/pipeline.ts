@@ -662,7 +662,7 @@ export type PipelineConnector = {
     keep_headers?: ReadonlyArray<string> | undefined;
     /** Fields of the query to copy into the metadata. Default: all that do not look secret. */
     keep_query?: ReadonlyArray<string> | undefined;
-    /** Lets requests that keep coming collect for 30 to 200 ms. That saves CPU time, but slows senders that wait for each answer. @default false */
+    /** Lets requests that keep coming collect for 30 to 200 ms, unless their senders wait for each answer. @default true */
     collect?: boolean | undefined;
     /** With `raw`, the body is one record. With `json`, each value or element of an array is one. Default: by `Content-Type`. */
     format?: "raw" | "json" | "form" | "jsonl" | "csv" | "tsv" | "text" | undefined;
@@ -1518,7 +1518,7 @@ export type PipelineConnector = {
     protocol?: "grpc" | "http" | undefined;
     /** Makes one JSON record of each span, log record and data point. @default false */
     split?: boolean | undefined;
-    /** Lets requests that keep coming collect for 30 to 200 ms. That saves CPU time, but slows senders that wait for each answer. @default false */
+    /** Lets requests that keep coming collect for 30 to 200 ms, unless their senders wait for each answer. @default true */
     collect?: boolean | undefined;
   } | {
     /** The server. Over HTTP, the sink adds a path such as `/v1/logs`. */

@@ -10,7 +10,7 @@ import { returnBytes } from "../../base/byte_pool.ts";
 import { systemClock } from "../../base/clock.ts";
 import { pause } from "../../base/pause.ts";
 import { threadCrowd } from "../shared/source/crowd.ts";
-import { collectMs } from "../shared/source/limits.ts";
+import { collectMessagesMs } from "../shared/source/limits.ts";
 import { Pace } from "../shared/source/pace.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { SourceOptions } from "./definition.ts";
@@ -96,6 +96,8 @@ export class BrokerFetcher {
   readonly #pace: Pace;
   /** Set while messages collect at the broker. */
   #restEndMs: number | undefined;
+  /** The messages that the pace has not got yet. */
+  #messages = 0;
   #isScheduled = false;
 
   constructor(parts: FetcherParts) {
@@ -106,7 +108,7 @@ export class BrokerFetcher {
       startMs: -Infinity,
     });
     this.#parts = parts;
-    this.#pace = new Pace(collectMs, threadCrowd, parts.options);
+    this.#pace = new Pace(collectMessagesMs, threadCrowd, parts.options);
     this.#long = poll(kafkaLongPollMs);
     this.#short = poll(kafkaShortPollMs);
   }
@@ -234,8 +236,10 @@ export class BrokerFetcher {
   #rest(messages: number, nowMs: number): void {
     this.#restEndMs = undefined;
     if (!this.#parts.options.collect) return;
+    this.#messages += messages;
     for (const { isBehind } of this.#feeds) if (isBehind) return;
-    this.#restEndMs = nowMs + this.#pace.restMsAfter(messages, nowMs);
+    this.#restEndMs = nowMs + this.#pace.restMsAfter(this.#messages, nowMs);
+    this.#messages = 0;
   }
 
   async #fetch(

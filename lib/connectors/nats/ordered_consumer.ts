@@ -12,6 +12,7 @@ import {
 import { createInbox, type Msg, nanos } from "@nats-io/transport-node";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Redialer } from "../shared/connection/redialer.ts";
+import { collectMessagesMs } from "../shared/source/limits.ts";
 import { Rest } from "../shared/source/rest.ts";
 import { hasNatsCode, type Nats } from "./connection.ts";
 import { nanosOf, type Position } from "./position.ts";
@@ -150,7 +151,7 @@ class OrderedConsumer {
     this.#stream = stream;
     this.#name = name;
     this.#watches = watches;
-    this.#rest = collects ? new Rest() : undefined;
+    this.#rest = collects ? new Rest(collectMessagesMs) : undefined;
     this.#pullMessages = Math.min(
       natsPullMessages,
       config.max_batch || Infinity,
@@ -175,9 +176,8 @@ class OrderedConsumer {
       if (this.#watches && isIdle && !this.#failure) idle = await this.#idle();
     }
     const messages = this.#arrived.splice(0).map((each) => this.#located(each));
-    if (this.#cancelPull && messages.at(-1)?.isLatest) {
-      this.#rest?.begin(messages.length);
-    }
+    this.#rest?.count(messages.length);
+    if (this.#cancelPull && messages.at(-1)?.isLatest) this.#rest?.begin();
     return { messages, firstKept, ...idle };
   }
 

@@ -17,6 +17,7 @@ import type {
 } from "../shared/contract/contract.ts";
 import { digest } from "../shared/contract/digest.ts";
 import type { LagMeter } from "../shared/contract/lag.ts";
+import { collectMessagesMs } from "../shared/source/limits.ts";
 import { Rest } from "../shared/source/rest.ts";
 import { sourceKey } from "../shared/source/source_key.ts";
 import { checkSource, requireNoLoop } from "./checks.ts";
@@ -115,7 +116,9 @@ async function* read(
   const { cursor, signal, until } = readStart;
   const { stream } = options;
   await using connection = route.connect();
-  const rest = options.collect && !until ? new Rest() : undefined;
+  const rest = options.collect && !until
+    ? new Rest(collectMessagesMs)
+    : undefined;
   const stop = (): void => {
     rest?.end();
     // Only the end of its connection ends a blocked read.
@@ -239,7 +242,8 @@ async function* follow(
       batch.idempotencyKey.raw(keyStart).text(ids[i]!);
       batch.add(recordOf(ids[i]!, entries[i]![1], recordType));
     }
-    if (mayRest) rest?.begin(entries.length);
+    rest?.count(entries.length);
+    if (mayRest) rest?.begin();
     yield { kind: "records", batch, cursorAfter: cursorsOf(mark, ids, passed) };
     after = ids.at(-1)!;
     if (passed !== undefined) passed += ids.length;

@@ -88,11 +88,11 @@ export async function idleJob(
   return { mib, coreShare: (cpuMs - first.cpuMs) / (atMs - first.atMs) };
 }
 
-function listenerOn(port: number): object {
+export function listenerOn(port: number): object {
   return { connector: { http: { listen: `127.0.0.1:${port}` } } };
 }
 
-async function accepts(port: number, body: string): Promise<boolean> {
+export async function accepts(port: number, body: string): Promise<boolean> {
   const response = await fetch(`http://127.0.0.1:${port}`, {
     method: "POST",
     body,

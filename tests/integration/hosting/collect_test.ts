@@ -1,21 +1,24 @@
 /** The option `collect` with real servers and ports: a steady flow arrives whole, and in few batches. */
-import { assertEquals, assertLessOrEqual } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
-import { collectMs } from "../../../lib/connectors/shared/source/limits.ts";
-import { numbers } from "../../fixtures/drivers/open_reader.ts";
+import { collectMessagesMs } from "../../../lib/connectors/shared/source/limits.ts";
+import { collectRequestsMs } from "../../../lib/router/hosting/worker/deliveries.ts";
 import { otlpRequest } from "../../fixtures/formats/otlp_samples.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { redisCollectNewEntriesMin } from "../../../lib/connectors/redis/trim_margin.ts";
-import { paceBurstBatches } from "../../../lib/connectors/shared/source/pace.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../../fixtures/servers/nats.ts";
 import { redisMissing, RedisServer } from "../../fixtures/servers/redis.ts";
 
-/** `send` gives the source a record that contains a text. */
+/**
+ * `send` gives the source a record that contains a text. A source rests only while the rate stays even, so the flow
+ * goes on until 200 records in a row have come in few batches.
+ */
 async function assertCollects(
   source: object,
+  intervalMs: number,
   send: (text: string) => Promise<unknown>,
 ): Promise<void> {
   const batches: string[][] = [];
@@ -37,19 +40,26 @@ edges: [in -> out]`);
   await until(() => send("first").then(() => true, () => false));
   await until(() => batches.length > 0);
 
-  const texts = numbers(200).map((n) => `order-${n}`);
+  const texts: string[] = [];
   const sending: Promise<unknown>[] = [];
-  const startMs = performance.now();
-  for (const text of texts) {
-    sending.push(send(text));
-    await pause(8);
-  }
+  const comesInFewBatches = async (): Promise<boolean> => {
+    const before = batches.length;
+    const startMs = performance.now();
+    for (let n = 0; n < 200; n++) {
+      texts.push(`order-${texts.length}`);
+      sending.push(send(texts.at(-1)!));
+      await pause(8);
+    }
+    // The end of a pull from NATS also ends a rest.
+    const intervals = (performance.now() - startMs) / intervalMs;
+    const found = batches.slice(before);
+    return found.flat().length >= 180 && found.length <= 1.2 * intervals + 4;
+  };
+  // After a stall of this sender, a log does not rest for 10 s.
+  await until(comesInFewBatches, { pollMs: 0, stallMs: 240_000 });
   await Promise.all(sending);
   await until(() => batches.flat().length >= texts.length);
   assertEquals(batches.flat().sort(), texts.sort());
-  // The end of a pull from NATS also ends a rest.
-  const intervals = (performance.now() - startMs) / collectMs;
-  assertLessOrEqual(batches.length, 1.2 * intervals + 2 * paceBurstBatches);
 }
 
 async function post(url: string, body: object): Promise<void> {
@@ -67,6 +77,7 @@ testOrSkip(natsMissing, "a busy nats source collects by default", async () => {
     await manager.streams.add({ name: "orders" });
     await assertCollects(
       { nats: { servers: [server.address], stream: "orders" } },
+      collectMessagesMs,
       (text) => client.publish("orders", JSON.stringify({ text })),
     );
   });
@@ -82,24 +93,27 @@ testOrSkip(
       await Promise.all(Array.from({ length: redisCollectNewEntriesMin }, add));
       await assertCollects(
         { redis: { url: server.url, stream: "orders" } },
+        collectMessagesMs,
         (text) => redis.xadd("orders", "*", "text", text),
       );
     });
   },
 );
 
-Deno.test("a busy http source collects with collect: true", async () => {
+Deno.test("a busy http source collects by default", async () => {
   const listen = `127.0.0.1:${freePort()}`;
   await assertCollects(
-    { http: { listen, collect: true } },
+    { http: { listen } },
+    collectRequestsMs,
     (text) => post(`http://${listen}`, { text }),
   );
 });
 
-Deno.test("a busy otlp source collects with collect: true", async () => {
+Deno.test("a busy otlp source collects by default", async () => {
   const listen = `127.0.0.1:${freePort()}`;
   await assertCollects(
-    { otlp: { listen, protocol: "http", split: true, collect: true } },
+    { otlp: { listen, protocol: "http", split: true } },
+    collectRequestsMs,
     (stringValue) =>
       post(
         `http://${listen}/v1/logs`,

@@ -11,6 +11,6 @@ export const collectMessages: Field<boolean> = optional(
 /** For a source with a port. */
 export const collectRequests: Field<boolean> = optional(
   flag,
-  "Lets requests that keep coming collect for 30 to 200 ms. That saves CPU time, but slows senders that wait for each answer.",
-  { default: false },
+  "Lets requests that keep coming collect for 30 to 200 ms, unless their senders wait for each answer.",
+  { default: true },
 );

@@ -2,18 +2,30 @@
 import { systemClock } from "../../../base/clock.ts";
 import { systemScheduler } from "../../../base/scheduler.ts";
 import { threadCrowd } from "./crowd.ts";
-import { collectMs } from "./limits.ts";
 import { Pace } from "./pace.ts";
 
 export class Rest {
-  readonly #pace: Pace = new Pace(collectMs, threadCrowd, this);
+  readonly #pace: Pace;
+  /** The messages that the pace has not got yet. */
+  #messages = 0;
   #endMs = -Infinity;
   #wake: (() => void) | undefined;
 
+  constructor(intervalMs: number) {
+    this.#pace = new Pace(intervalMs, threadCrowd, this);
+  }
+
+  /** Counts messages that have arrived, also those of a backlog. */
+  count(messages: number): void {
+    this.#messages += messages;
+  }
+
   /** Notes a batch that has left nothing behind. The time until the pipeline takes it counts as rest. */
-  begin(messages: number): void {
+  begin(cameTogether = false): void {
     const nowMs = systemClock.monotonicMs();
-    this.#endMs = nowMs + this.#pace.restMsAfter(messages, nowMs);
+    this.#endMs = nowMs +
+      this.#pace.restMsAfter(this.#messages, nowMs, cameTogether);
+    this.#messages = 0;
   }
 
   /** Resolves when the rest is over. */

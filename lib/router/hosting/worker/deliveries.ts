@@ -12,7 +12,8 @@ import {
   payloadBytes,
 } from "../../../connectors/shared/contract/backlog.ts";
 import type { Deliver } from "../../../connectors/shared/contract/listener_contract.ts";
-import type { Rest } from "../../../connectors/shared/source/rest.ts";
+import { Rest } from "../../../connectors/shared/source/rest.ts";
+import { Arrivals } from "./arrivals.ts";
 import { type OpenRequest, RequestRetries } from "./request_retries.ts";
 
 /** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
@@ -21,6 +22,8 @@ export const deliveredBytesMax = 64 * 1024 * 1024;
 /** With this many unsettled records, a port collects requests for this time. Each batch costs the router CPU time. */
 export const busyDeliveryRecords = 16;
 const busyDeliveryMs = 1;
+/** Time between the batches of a port whose requests keep coming. It is short, because each request has a caller. */
+export const collectRequestsMs = 30;
 
 interface Delivery {
   readonly answer: PromiseWithResolvers<readonly string[]>;
@@ -49,9 +52,8 @@ export class Deliveries {
   /** The bytes of those batches, and of the one on its way to the flow. */
   #waitingBytes = 0;
   #onItsWay = { bytes: 0, records: 0 };
-  rest: Rest | undefined;
-  /** The requests since the last batch left. A rest that collects only one has just delayed its sender. */
-  #requests = 0;
+  #rest: Rest | undefined;
+  readonly #arrivals: Arrivals = new Arrivals();
   #isOpen: boolean;
   /** Set while the buffer behind the source is full. */
   #isRefusing = false;
@@ -63,9 +65,7 @@ export class Deliveries {
     position: bigint,
     signal: AbortSignal,
     backlog: Backlog = new Backlog(),
-    rest?: Rest,
   ) {
-    this.rest = rest;
     this.#backlog = backlog;
     // With the time in µs, a restarted router does not use a number again.
     const time = BigInt(systemClock.nowMs()) * 1_000n;
@@ -76,6 +76,12 @@ export class Deliveries {
 
   get isOpen(): boolean {
     return this.#isOpen;
+  }
+
+  /** Sets whether requests that keep coming collect. */
+  collect(isOn = false): void {
+    this.#rest?.end();
+    this.#rest = isOn ? new Rest(collectRequestsMs) : undefined;
   }
 
   readonly deliver: Deliver = (records, request) => {
@@ -112,15 +118,16 @@ export class Deliveries {
     delivery.bytes = batch.byteLength(batch.count - records.length);
     this.#bytes += delivery.bytes;
     this.#wait(delivery.bytes, records.length);
-    this.#requests++;
-    if (isFull(batch)) this.rest?.end();
+    this.#rest?.count(1);
+    this.#arrivals.arrived(systemClock.monotonicMs());
+    if (isFull(batch)) this.#rest?.end();
     return delivery.answer.promise;
   };
 
   /** Waits for records, and returns them with the number of the first. The earlier ones must be in the flow. Undefined at the end of the read. */
   async next(): Promise<{ batch: BatchBuilder; first: bigint } | undefined> {
     this.#arrived();
-    if (this.rest) await this.rest.over();
+    if (this.#rest) await this.#rest.over();
     while (this.#isOpen && this.#batches.length === 0) {
       if (this.#isAtBound) this.onWait(this.#unsettled.size);
       await new Promise<void>((resolve) => this.#wake = resolve);
@@ -130,8 +137,7 @@ export class Deliveries {
     const first = this.#first + BigInt(this.#sent);
     this.#sent += batch.count;
     this.#onItsWay = { bytes: batch.byteLength(), records: batch.count };
-    if (!isFull(batch)) this.rest?.begin(this.#requests);
-    this.#requests = 0;
+    if (!isFull(batch)) this.#rest?.begin(this.#arrivals.take());
     return { batch, first };
   }
 
@@ -147,6 +153,7 @@ export class Deliveries {
         if (reason) delivery.reasons.push(reason);
         if (--delivery.unsettled > 0) continue;
         this.#bytes -= delivery.bytes;
+        this.#arrivals.answered();
         delivery.answer.resolve(delivery.reasons);
         if (delivery.open) this.retries.settle(delivery.open, delivery.reasons);
       }
@@ -205,7 +212,7 @@ export class Deliveries {
     }
     clearTimeout(this.#timer);
     this.#isOpen = false;
-    this.rest?.end();
+    this.#rest?.end();
     this.#wake();
   }
 }

@@ -31,7 +31,6 @@ import type {
 } from "../../../connectors/shared/contract/listener_contract.ts";
 import { CursorRead } from "../../../sdk/cursors/cursor_read.ts";
 import type { CursorStore } from "../../../sdk/cursors/cursor_store.ts";
-import { Rest } from "../../../connectors/shared/source/rest.ts";
 import { type Admission, BatchQueue } from "./batch_queue.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
@@ -155,7 +154,7 @@ export class SourceReads {
   }
 
   async #takePort(next: Listener, before: Listener): Promise<void> {
-    this.#deliveries!.rest = next.collects ? new Rest() : undefined;
+    this.#deliveries!.collect(next.collects);
     try {
       await next.listen(this.#deliver, this.#parts.backlog, before.handOver());
     } finally {
@@ -325,8 +324,8 @@ export class SourceReads {
         throw error;
       }
     }
-    const rest = source.collects ? new Rest() : undefined;
-    const deliveries = new Deliveries(request.position, signal, backlog, rest);
+    const deliveries = new Deliveries(request.position, signal, backlog);
+    deliveries.collect(source.collects);
     deliveries.onWait = (acks) => void this.#showWait(request, acks);
     if (this.#deliveries) deliveries.retries = this.#deliveries.retries;
     this.#deliveries = deliveries;

@@ -1,8 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ConveyorError } from "../../../../../lib/base/errors.ts";
-import { nextTurn } from "../../../../../lib/base/pause.ts";
+import { nextTurn, pause } from "../../../../../lib/base/pause.ts";
 import { Backlog } from "../../../../../lib/connectors/shared/contract/backlog.ts";
-import { Rest } from "../../../../../lib/connectors/shared/source/rest.ts";
 import {
   busyDeliveryRecords,
   deliveredBytesMax,
@@ -106,7 +105,8 @@ Deno.test("Deliveries counts requests until the flow has them, and refuses more 
 Deno.test("Deliveries rests until a batch is full, or the read stops", async () => {
   using rests = fixedRests(3_600_000);
   const stop = new AbortController();
-  const deliveries = new Deliveries(0n, stop.signal, new Backlog(), new Rest());
+  const deliveries = new Deliveries(0n, stop.signal);
+  deliveries.collect(true);
   void deliveries.deliver([{}, {}]);
   await deliveries.next();
   const collected = deliveries.next();
@@ -117,8 +117,23 @@ Deno.test("Deliveries rests until a batch is full, or the read stops", async () 
   assertEquals((await collected)!.batch.count, 2);
   void deliveries.deliver([{}]);
   await deliveries.next();
-  assertEquals(rests.after, [1, 1]);
+  assertEquals(rests.after, [1, 3]);
   const last = deliveries.next();
   stop.abort();
   assertEquals(await last, undefined);
+});
+
+Deno.test("Deliveries tells the pace whether requests came only after answers", async () => {
+  using rests = fixedRests(0);
+  const deliveries = listening();
+  deliveries.collect(true);
+  const send = async () => {
+    await pause(20);
+    void deliveries.deliver([{}]);
+    return (await deliveries.next())!.first;
+  };
+  deliveries.settle(await send(), [0, 1]);
+  await send();
+  await send();
+  assertEquals(rests.together, [true, true, false]);
 });
