@@ -103,7 +103,8 @@ export const ownerMutants: readonly Mutant[] = [
   }),
   ofFiles("a record names a file of the router", {
     file: "lib/connectors/shared/files/granted_path.ts",
-    from: "if (routerFileTest(limits)(real)) {",
+    from:
+      "if (routerFileTest({ privatePaths: thatCanHold(real, privatePaths) })(real)) {",
     to: "if (false) {",
   }),
 ];

@@ -25,6 +25,21 @@ export function routerFileTest(
   return routerFilesWith(privatePaths.map((each) => realPath(each)));
 }
 
+/** A missing path holds no existing one. Most private paths are missing, and to resolve one costs two exceptions. */
+function thatCanHold(
+  real: string,
+  paths: readonly string[],
+): readonly string[] {
+  // The module adds 2 MiB to a Worker, and many that import this file open no path.
+  const { existsSync } = process.getBuiltinModule("node:fs");
+  try {
+    return existsSync(real) ? paths.filter((each) => existsSync(each)) : paths;
+  } catch {
+    // Deno's permissions can forbid the test.
+    return paths;
+  }
+}
+
 /** What can lead out of the folders although the options of a stage stay inside. */
 export type Way = "link" | "reference";
 
@@ -34,10 +49,11 @@ export function grantedPath(
   limits: PathLimits,
   way: Way = "link",
 ): string {
-  const { dirs } = limits, real = realPath(path);
+  const { dirs, privatePaths = [] } = limits;
+  const real = realPath(path);
   // `quote` would cut a long path, whose end names the folder.
   const whole = JSON.stringify(real);
-  if (routerFileTest(limits)(real)) {
+  if (routerFileTest({ privatePaths: thatCanHold(real, privatePaths) })(real)) {
     throw new WrongPath(`connectors may not use ${whole}: ${routerFileReason}`);
   }
   if (dirs === undefined) return path;
