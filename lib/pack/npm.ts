@@ -12,6 +12,7 @@ import { warnAboutRelease } from "../core/net/runtime/deno_release.ts";
 import { writeClient } from "./client/package.ts";
 import { writeCommand } from "./command_bundle.ts";
 import { compile } from "./javascript.ts";
+import { bundleLibrary } from "./library_bundle.ts";
 import {
   checkout,
   copyFiles,
@@ -34,6 +35,7 @@ async function writeDist(folder: string): Promise<void> {
   progress(`Compiling ${modules.length} modules`);
   const files = compile([...modules, firstCopyModule]);
   shareModules(files);
+  await bundleLibrary(files);
   for (const [path, text] of files) {
     writeFile(resolve(dist, path), text);
   }

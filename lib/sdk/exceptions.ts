@@ -57,7 +57,7 @@ function isOnPurpose(error: Error): boolean {
 let kitFiles: string | undefined;
 
 function isOfKit(frame: Frame | undefined): boolean {
-  kitFiles ??= framesOf(new Error())[0]?.file.replace(/exceptions\.ts$/, "");
+  kitFiles ??= framesOf(new Error())[0]?.file.replace(/exceptions\.[jt]s$/, "");
   return kitFiles !== undefined && frame?.file.startsWith(kitFiles) === true;
 }
 

@@ -4,6 +4,7 @@
  * npm's registry.
  */
 import {
+  assert,
   assertEquals,
   assertMatch,
   assertStringIncludes,
@@ -85,6 +86,10 @@ testOrSkip(
             flow(user, name, runtime),
         );
       }
+      await t.step(
+        "the library starts with few files, and knows its frames",
+        () => useJoined(user, runtimes),
+      );
       await t.step({
         name: "both packages understand each other in one process",
         ignore: Deno.args.includes("git"),
@@ -275,6 +280,27 @@ END`);
     stderr: 'Cannot read "absent.yaml": No such file or directory\n',
   });
   assertEquals((await router.end("SIGTERM")).code, 0);
+}
+
+async function useJoined(
+  user: Shell,
+  { node, deno }: Record<string, string>,
+): Promise<void> {
+  await user.output(
+    `cp ${checkout}/tests/fixtures/package/{loaded_files,thrown_frames}.mjs .`,
+  );
+  const loadedBy = async (name: string) =>
+    (await user.output(`${node} loaded_files.mjs ${name}`)).split("\n");
+  const own = (await loadedBy("@conveyor/grpc/clients"))
+    .filter((url) => url.includes(dist));
+  assert(own.length > 0 && own.length < 10, own.join("\n"));
+  // A Worker with this driver needs one of the joined files, and no sockets.
+  const ofDriver = await loadedBy(`./${dist}/lib/connectors/file/source.js`);
+  assertEquals(ofDriver.filter((url) => url.includes("/chunk-")).length, 1);
+  assertEquals(ofDriver.filter((url) => /grpc-js|node:tls/.test(url)), []);
+  for (const runtime of [node, deno]) {
+    await user.output(`${runtime} thrown_frames.mjs`);
+  }
 }
 
 async function useBoth(
