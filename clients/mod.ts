@@ -237,6 +237,7 @@ export type {
   OrCondition,
   PendingRecords,
   PipelineConfig,
+  PipelineProgress,
   PipelineStatus,
   ProblemQuery,
   ProblemReport,
