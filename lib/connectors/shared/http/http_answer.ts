@@ -14,6 +14,8 @@ export interface Answer {
   readonly body: Uint8Array;
 }
 
+const decoder = new TextDecoder();
+
 const codes: Readonly<Record<Blame, Code>> = {
   record: Code.InvalidArgument,
   quota: Code.Unavailable,
@@ -59,7 +61,7 @@ export function blamelessCode(status: number): Code {
 }
 
 export function textOf({ body }: Answer): string {
-  return new TextDecoder().decode(body);
+  return decoder.decode(body);
 }
 
 /** The error for a failed request, with the server's words. */

@@ -59,7 +59,7 @@ export class HttpClient implements Disposable {
     this.#compression = compression;
     const { tls, headers, username, password = "" } = options;
     this.#tls = tls;
-    this.#headers = new Map(headers);
+    this.#headers = new Map(Array.from(headers ?? [], inLowerCase));
     if (username === undefined) return;
     const login = Buffer.from(`${username}:${password}`).toString("base64");
     this.#headers.set("authorization", `Basic ${login}`);
@@ -131,8 +131,9 @@ export class HttpClient implements Disposable {
       () => new HttpPool(this.#tls),
     );
     const { client } = pool;
-    const sent = new Headers(request.headers);
+    const sent = headersOf(request);
     for (const [name, value] of this.#headers) sent.set(name, value);
+    requireValid(sent);
     const over = new AbortController();
     const abort = (): void => over.abort(new Error("no answer in time"));
     const leftMs = Math.max(0, deadlineMs - nowMs);
@@ -191,10 +192,28 @@ export function urlBelow(base: string, path: string): URL {
   return url;
 }
 
+/** Names are in lower case. To fill a `Headers`, and to copy it in `fetch`, costs a tenth of a short request. */
+function headersOf({ headers = {} }: HttpRequest): Map<string, string> {
+  return new Map(Object.entries(headers).map(inLowerCase));
+}
+
+function inLowerCase(
+  [name, value]: readonly [string, string],
+): [string, string] {
+  return [name.toLowerCase(), value];
+}
+
+/** Throws what `fetch` would throw, where it would look like a lost answer. */
+function requireValid(headers: ReadonlyMap<string, string>): void {
+  for (const value of headers.values()) {
+    if (/[^ -~]/.test(value)) return void new Headers([...headers]);
+  }
+}
+
 /** An error can quote a token that an issuer gave. No reference names it, so the router cannot hide it. */
-function withoutTokens(body: Uint8Array, { headers }: HttpRequest): Uint8Array {
+function withoutTokens(body: Uint8Array, request: HttpRequest): Uint8Array {
   if (body.length === 0) return body;
-  const sent = new Headers(headers);
+  const sent = headersOf(request);
   const tokens = [
     /^Bearer (.+)/.exec(sent.get("authorization") ?? "")?.[1] ?? "",
     sent.get("x-amz-security-token") ?? "",

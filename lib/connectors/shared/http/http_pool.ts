@@ -81,7 +81,14 @@ function fetchWith(
 ): Promise<Response> {
   const bytes = body as Uint8Array<ArrayBuffer> | undefined;
   const send = (body: BodyInit | null) =>
-    fetch(url, { method, headers, body, redirect: "manual", signal, client });
+    fetch(url.href, {
+      method,
+      headers: [...headers],
+      body,
+      redirect: "manual",
+      signal,
+      client,
+    });
   return bytes && wasCut
     ? withSeenCuts(bytes, send, wasCut)
     : send(bytes ?? null);

@@ -27,7 +27,8 @@ const statusesWithoutBody: ReadonlySet<number> = new Set([204, 205, 304]);
 
 export interface LenientRequest {
   readonly method: string;
-  readonly headers: Headers;
+  /** The names are in lower case. */
+  readonly headers: ReadonlyMap<string, string>;
   readonly body: Uint8Array | undefined;
   readonly signal: AbortSignal;
   /** Called if the request is repeated after a cut, because the server can still apply the first one. */
@@ -135,7 +136,7 @@ function sentHeaders(
     accept: "*/*",
     "accept-encoding": headers.has("range") ? "identity" : "gzip,br",
     "user-agent": navigator.userAgent,
-    ...Object.fromEntries(headers),
+    ...Object.fromEntries(new Headers([...headers])),
     host: url.host,
     ...hasLength && { "content-length": `${body?.length ?? 0}` },
   };
@@ -170,7 +171,10 @@ async function responseOf(
   return new Response(ReadableStream.from(chunks), { status, headers });
 }
 
-function unpacked(message: IncomingMessage, sent: Headers): Readable {
+function unpacked(
+  message: IncomingMessage,
+  sent: LenientRequest["headers"],
+): Readable {
   if (sent.has("range") || sent.get("accept-encoding") === "identity") {
     return message;
   }

@@ -66,3 +66,25 @@ Deno.test("HttpClient bounds a long answer, whatever length it declares", async 
     assert(length >= 10_000 && length < long.length, `${headers}: ${length}`);
   }
 });
+
+Deno.test("HttpClient lets its own headers win in any case of their names, and sends no invalid one", async () => {
+  const keys: (string | null)[] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    ({ headers }) => {
+      keys.push(headers.get("x-key"));
+      return new Response("the token is abcdefgh1234", { status: 400 });
+    },
+  );
+  const url = new URL(`http://127.0.0.1:${server.addr.port}`);
+  using client = new HttpClient({ headers: new Map([["X-Key", "own"]]) });
+  const { body } = await client.send(url, {
+    headers: { "x-KEY": "other", Authorization: "Bearer abcdefgh1234" },
+  });
+  assertEquals(new TextDecoder().decode(body).includes("abcdefgh"), false);
+  await assertRejects(
+    () => client.send(url, { headers: { authorization: "a\nb" } }),
+    TypeError,
+  );
+  assertEquals(keys, ["own"]);
+});
