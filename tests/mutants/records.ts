@@ -763,4 +763,22 @@ export const recordMutants: readonly Mutant[] = [{
     from: "source.forgetRetries();",
     to: "void source;",
   }],
+}, {
+  name: "resends: the retry of a webhook is delivered after a pause",
+  job: "integration/producers/paused_port",
+  filter: "after a pause",
+  edits: [{
+    file: "lib/core/pull/local_attempt.ts",
+    from: 'hasSenders: local.source.partitions === "local",',
+    to: "",
+  }],
+}, {
+  name: "resends: a closed port forgets the settled part of a request",
+  job: "integration/producers/paused_port",
+  filter: "after a pause",
+  edits: [{
+    file: "lib/core/pull/local_attempt.ts",
+    from: "retries!.rememberSettled();",
+    to: "void retries;",
+  }],
 }];

@@ -67,6 +67,8 @@ export class LocalAttempt implements Attempt, SourceListener {
   readonly #session: SourceSession;
   /** Aborts when the attempt takes no further batch. */
   readonly #reading = new AbortController();
+  /** The open batches of a port that have settled records. */
+  readonly #partlySettled: Set<InboundBatch> = new Set();
   #read: LocalRead | undefined;
   #failure: ConveyorError | undefined;
   /** Acks that wait at the fence. */
@@ -102,6 +104,7 @@ export class LocalAttempt implements Attempt, SourceListener {
         sourceId,
         batchRecords: 1,
         window,
+        hasSenders: local.source.partitions === "local",
         fence,
         trail: this.trail?.trail,
         repair: local.repair,
@@ -153,6 +156,9 @@ export class LocalAttempt implements Attempt, SourceListener {
   }
 
   close(): void {
+    // The retry of an unanswered request also has the records that are settled.
+    for (const { retries } of this.#partlySettled) retries!.rememberSettled();
+    this.#partlySettled.clear();
     this.#session.close();
   }
 
@@ -160,6 +166,8 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { borders, count, refused } = batch.freshRanges();
     if (refused !== undefined) this.#refused(rejectionMessage(refused));
     this.settled += count;
+    if (batch.retries && batch.open > 0) this.#partlySettled.add(batch);
+    else this.#partlySettled.delete(batch);
     const first = batch.ids.sequence(0), { fence } = this.#session;
     const send = (): void => {
       this.#held--;

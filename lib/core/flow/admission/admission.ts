@@ -54,8 +54,8 @@ export interface AdmissionInputs {
   readonly traits: Partial<ProducerTraits>;
   /** Empty if the producer has no name. */
   readonly producerId: string;
-  /** True if this process has drawn the idempotency keys, so that no retry has them. */
-  readonly hasDrawnKeys: boolean;
+  /** False if the router pulls by a cursor, or if this process has drawn the idempotency keys. */
+  readonly mayHaveRetries: boolean;
 }
 
 /** What the router can accept from one source of the batch. */
@@ -150,10 +150,10 @@ export function admit(
 
 /** Undefined if only its number can name a record. */
 function retriesOf(
-  { sources, pipelineId, pulledFrom, traits, hasDrawnKeys }: AdmissionInputs,
+  { sources, pipelineId, traits, mayHaveRetries }: AdmissionInputs,
   batch: InboundBatch,
 ): Retries | undefined {
-  if (pulledFrom !== undefined || hasDrawnKeys) return;
+  if (!mayHaveRetries) return;
   const { replays, freshPartition = -1 } = traits;
   if (replays && !batch.ids.partitions.includes(freshPartition)) return;
   return new Retries(sources.retryTables, batch, pipelineId);

@@ -12,6 +12,8 @@ export interface PulledSource {
   readonly window?: { readonly records: number; readonly bytes: number };
   /** The limit for the records in flight of this stream, which the source keeps itself. */
   readonly inFlightMax?: number;
+  /** True for a source with a port. Its senders retry what has got no answer, as producers do. */
+  readonly hasSenders?: boolean;
   /** Defined if another router can take the source over. */
   readonly fence?: Fence | undefined;
   readonly repair?: Repair | undefined;

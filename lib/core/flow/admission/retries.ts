@@ -1,5 +1,5 @@
 /**
- * Recognises the retry of a pushed record. Only a hash of its idempotency key is computed for each record.
+ * Recognises the retry of a record that was pushed, or sent to a port. Only a hash of its idempotency key is computed for each record.
  *
  * For example, the sink is down, and a shop pushes "order-17" with a deadline of 1 s:
  *

@@ -81,6 +81,7 @@ export class SourceSession implements BatchSender {
   readonly #listener: SourceListener;
   readonly #trail: PulledSource["trail"];
   readonly #pulledFrom: string | undefined;
+  readonly #hasSenders: boolean;
   readonly #credit: StreamCredit;
   readonly #batches: WaitingBatches;
   readonly #next: NextBatch;
@@ -127,6 +128,7 @@ export class SourceSession implements BatchSender {
     this.#sender = new SenderWindow(pulled?.inFlightMax);
     this.#wait = new SessionWait(this, host.pipelines, host.context.tracker);
     this.#pulledFrom = pulled?.sourceId;
+    this.#hasSenders = !pulled || pulled.hasSenders === true;
     this.#next = new NextBatch(host.context.budget, pulled);
     this.fence = pulled?.fence;
     this.repair = pulled?.repair;
@@ -316,7 +318,8 @@ export class SourceSession implements BatchSender {
         rivals,
         traits: this.traits,
         producerId: this.producerId,
-        hasDrawnKeys: this.#listener.hasDrawnKeys?.(batch.batchId) === true,
+        mayHaveRetries: this.#hasSenders &&
+          !this.#listener.hasDrawnKeys?.(batch.batchId),
       },
       batch,
       slots,

@@ -1,6 +1,7 @@
 /**
  * Recognises the retry of a request to a source with a port. A retry waits for the records of the first attempt.
- * If they are settled after their sender has left, a later retry succeeds at once.
+ * If they are settled after their sender has left, a later retry succeeds at once. These tables end with the driver,
+ * as at a pause. The flow's `Retries` then recognises the records that were in flight.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
