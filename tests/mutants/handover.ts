@@ -185,12 +185,6 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
       "fence.records -= count;\n        resolve(isDone);",
     ],
     [
-      "forgets the cursor that a stall has kept from the cluster",
-      "lib/sdk/cursors/cursor_read.ts",
-      "if (earlier && earlier.#isUnsaved) await earlier.#save();",
-      "",
-    ],
-    [
       "reads on while the cluster stores no cursor",
       "lib/sdk/cursors/cursor_read.ts",
       "if (this.#slowSave) await abortable(this.#slowSave.promise, signal);",

@@ -127,6 +127,24 @@ export const recordMutants: readonly Mutant[] = [{
     to: "start.next :",
   }],
 }, {
+  name: "a read that ends during a failing save loses its cursor",
+  job: "lib/sdk/cursors/last_save",
+  filter: "saves again",
+  edits: [{
+    file: "lib/sdk/cursors/cursor_read.ts",
+    from: "if (isLast) break;",
+    to: "if (isLast || signal.aborted) break;",
+  }],
+}, {
+  name: "a read forgets the cursor that a stall has kept from the cluster",
+  job: "lib/sdk/cursors/last_save",
+  filter: "the next read",
+  edits: [{
+    file: "lib/sdk/cursors/cursor_read.ts",
+    from: "if (earlier && earlier.#isUnsaved) await earlier.#save();",
+    to: "",
+  }],
+}, {
   name: "reset to a time lets a starting read repeat all",
   job: "lib/sdk/cursors/reset_race",
   filter: "while it starts",

@@ -290,6 +290,8 @@ export class CursorRead {
     savers++;
     while (this.#isUnsaved) {
       this.#skipsPause = false;
+      // The stall that fails an older save can be over, because the cluster has just stored a pause.
+      const isLast = signal.aborted;
       const cancel = scheduler.after(cursorSaveWaitMs, () => this.#holdReads());
       try {
         await this.#save();
@@ -297,7 +299,7 @@ export class CursorRead {
       } catch (error) {
         if (!hasFailed) this.#parts.report(error);
         hasFailed = true;
-        if (signal.aborted) break;
+        if (isLast) break;
         if (this.#isUnsaved) this.#holdReads();
       } finally {
         cancel();
