@@ -139,4 +139,13 @@ export const pullMutants: readonly Mutant[] = [{
     from: "await pull.storeTrail()",
     to: "void pull",
   }],
+}, {
+  name: "pulls: a pause gives up a cursor whose save has timed out",
+  job: "integration/pipelines/last_cursors",
+  filter: "a pause",
+  edits: [{
+    file: "lib/router/hosting/stages/remote_driver.ts",
+    from: "await storeLastCursor(request, saveAgain, closing);",
+    to: "",
+  }],
 }];

@@ -5,7 +5,7 @@
  */
 import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import {
   onBeat,
@@ -30,6 +30,14 @@ const cursorSaveWaitMs = 1_000;
 const cursorSavesPerSecond = 500;
 /** Records after the oldest unsettled one of a read with cursors. At this number the read waits. */
 export const cursorLagRecordsMax = 100_000;
+
+/** The errors of a save during a stall or an election. */
+const passingCodes: readonly Code[] = [
+  Code.Unavailable,
+  Code.DeadlineExceeded,
+  Code.Aborted,
+  Code.Canceled,
+];
 
 export interface CursorReadParts {
   readonly source: Pick<CursorSource, "stored">;
@@ -70,6 +78,8 @@ export class CursorRead {
   #saving: Promise<void> | undefined;
   /** Set while the cluster stores no cursor. Resolves when it does again. */
   #slowSave: PromiseWithResolvers<void> | undefined;
+  /** The error of the latest save, if that has failed. */
+  #failure: ConveyorError | undefined;
   #skipsPause = false;
   /** The rewinds that this read has begun, each with the number of its first record. The cursor has not reached them. */
   #rewinds: { readonly first: bigint; readonly rewind: Rewind }[] = [];
@@ -233,6 +243,14 @@ export class CursorRead {
     await this.#saving;
   }
 
+  /** After `close`, starts another save if the cluster has not answered the last one. Returns false if none is needed, or none can help. */
+  saveAgain(): boolean {
+    const code = this.#failure?.code ?? Code.Unavailable;
+    if (!this.#isUnsaved || !passingCodes.includes(code)) return false;
+    this.#saveSoon();
+    return true;
+  }
+
   async #reserve(): Promise<void> {
     const { store, sourceId, partition } = this.#parts;
     // The source can be idle for days before its first record.
@@ -286,7 +304,6 @@ export class CursorRead {
   async #keepSaving(): Promise<void> {
     const { signal } = this.#finishing;
     const { scheduler = systemScheduler } = this.#parts;
-    let hasFailed = false;
     savers++;
     while (this.#isUnsaved) {
       this.#skipsPause = false;
@@ -295,10 +312,11 @@ export class CursorRead {
       const cancel = scheduler.after(cursorSaveWaitMs, () => this.#holdReads());
       try {
         await this.#save();
+        this.#failure = undefined;
         this.#releaseReads();
       } catch (error) {
-        if (!hasFailed) this.#parts.report(error);
-        hasFailed = true;
+        if (!this.#failure) this.#parts.report(error);
+        this.#failure = asConveyorError(error);
         if (isLast) break;
         if (this.#isUnsaved) this.#holdReads();
       } finally {

@@ -55,6 +55,7 @@ import {
 } from "./connector_workers.ts";
 import type { ClientTlsOptions } from "../../../core/net/channel_options.ts";
 import type { Grants } from "./grants.ts";
+import { storeLastCursor } from "./last_cursor.ts";
 import type { LeftOutTracker } from "./left_out_tracker.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { requireAllowed } from "./require_allowed.ts";
@@ -352,6 +353,8 @@ export class RemoteDriver implements Tenant {
         this.#reads.delete(read);
         const stored = abortable(this.call("endRead", read), closing);
         await inTime(2 * cursorTimeoutMs, stored.catch(() => {}));
+        const saveAgain = () => this.call("saveAgain", request.partition);
+        await storeLastCursor(request, saveAgain, closing);
       },
     };
   }

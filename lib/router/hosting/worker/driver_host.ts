@@ -385,6 +385,10 @@ export class DriverHost implements DriverCalls {
     await this.#reads?.endRead(read);
   }
 
+  saveAgain(partition: number): boolean {
+    return this.#reads?.saveAgain(partition) ?? false;
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#opening?.then((open) => open.close?.(), () => {});

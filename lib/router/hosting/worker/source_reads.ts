@@ -34,6 +34,7 @@ import type { CursorStore } from "../../../sdk/cursors/cursor_store.ts";
 import { type Admission, BatchQueue } from "./batch_queue.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
+import { partEnd } from "./part_end.ts";
 import { ReadLag } from "./read_lag.ts";
 import { rereadEvents } from "./reread_events.ts";
 import type {
@@ -196,6 +197,10 @@ export class SourceReads {
     this.#lastSteps.delete(read);
     // A batch of the read can still be in the queue.
     void this.#queue.admitted.then(() => this.#queue.forget(read));
+  }
+
+  saveAgain(partition: number): boolean {
+    return this.#latest.get(partition)?.saveAgain() ?? false;
   }
 
   async close(): Promise<void> {
@@ -439,19 +444,4 @@ function waitOf(awaitedAcks: number): { kind: "wait"; awaitedAcks: number } {
 function cursorsIn(event: SourceEvent | FailedRead): number {
   if (event.kind === "records") return event.batch.count;
   return event.kind === "progress" ? 1 : 0;
-}
-
-/** The end of the records from `from` on that fit into one batch. A larger record goes alone. */
-function partEnd(
-  end: number,
-  from: number,
-  { batchRecords, batchBytes }: Pick<Request, "batchRecords" | "batchBytes">,
-  bytesOf: (from: number, to: number) => number,
-): number {
-  const left = end - from;
-  let count = Math.ceil(left / Math.ceil(left / batchRecords));
-  while (
-    count > 1 && bytesOf(from, from + count) > batchBytes
-  ) count = Math.ceil(count / 2);
-  return from + count;
 }

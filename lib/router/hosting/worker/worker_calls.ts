@@ -237,8 +237,10 @@ export interface DriverCalls {
   settled(acks: Acks): void;
   /** The read carries out the stored requests to rewind. */
   rewind(read: number): void;
-  /** No further acks come for this read. Resolves when its cursor is stored. */
+  /** No further acks come for this read. Resolves when the save of its cursor has ended. */
   endRead(read: number): Promise<void>;
+  /** As in CursorRead, for the last read of the partition. */
+  saveAgain(partition: number): boolean;
   close(): Promise<void>;
 }
 
