@@ -148,4 +148,13 @@ export const pullMutants: readonly Mutant[] = [{
     from: "await storeLastCursor(request, saveAgain, closing);",
     to: "",
   }],
+}, {
+  name: "pulls: the end of a read overtakes its last acks",
+  job: "integration/pipelines/last_acks",
+  filter: "a clean restart",
+  edits: [{
+    file: "lib/router/hosting/stages/source_acks.ts",
+    from: "this.#flush();",
+    to: "if (this.#cancelHold) this.#flush();",
+  }],
 }];

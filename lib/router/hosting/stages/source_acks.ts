@@ -38,10 +38,13 @@ export class SourceAcks {
     this.#cancelHold ??= this.#timers.after(cursorSaveMs, this.#flush);
   }
 
-  /** Sends the held acks, and holds no others until the source offers records again. */
+  /**
+   * Sends all acks now, and holds no others until the source offers records again. The end of a read can come before
+   * the microtask of its last ack, and the Worker ignores the acks of an ended read.
+   */
   release(): void {
     this.#isTrickle = false;
-    if (this.#cancelHold) this.#flush();
+    this.#flush();
   }
 
   readonly #flush = (): void => {

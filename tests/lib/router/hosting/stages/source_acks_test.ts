@@ -42,3 +42,12 @@ Deno.test("SourceAcks holds no ack of a source that waits for the router", async
   await add(2);
   assertEquals(messages, ["held 1", "2"]);
 });
+
+Deno.test("SourceAcks sends an ack at a release, before its microtask and only once", async () => {
+  const { messages, acks, add } = acksOf();
+  const added = add(1);
+  acks.release();
+  assertEquals(messages, ["1"]);
+  await added;
+  assertEquals(messages, ["1"]);
+});
