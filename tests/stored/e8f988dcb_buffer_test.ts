@@ -3,14 +3,17 @@
  * commit e8f988dcb wrote (see fixtures/releases/e8f988dcb/write.ts), and delivers the waiting and the kept records.
  */
 import { assertEquals } from "@std/assert";
+import { startCursor } from "../../lib/connectors/jetstream/cursor.ts";
+import { Retention } from "../../lib/connectors/jetstream/retention.ts";
+import { noteKey } from "../../lib/router/hosting/stages/gap_checkpoints.ts";
 import { Shop } from "../integration/disk/shop.ts";
 import { natsMissing, NatsServer } from "../fixtures/servers/nats.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { keptInNats } from "../fixtures/releases/e8f988dcb/kept.ts";
 import { inWritten } from "../fixtures/releases/released_data.ts";
+import { storedText } from "../fixtures/releases/watching.ts";
 import { hookedShop } from "../fixtures/routers/hooked_shop.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { until } from "../fixtures/time/until.ts";
 
 Deno.test("the buffer on disk of e8f988dcb opens whole", () =>
   inWritten("e8f988dcb/buffer", async (cwd) => {
@@ -40,6 +43,22 @@ Deno.test("the unfinished resets of e8f988dcb reach only their sinks", () =>
     });
   }));
 
+/** The number before which these marks let settled messages expire. A run of `once` trusts its clock at once. */
+async function expiredBefore(marks: string, keep: number): Promise<number> {
+  const memory = { load: () => marks, save: () => {} };
+  const retention = new Retention({ keep }, { memory, run: {} });
+  retention.follow(0, new AbortController().signal);
+  const info = () => Promise.resolve({ state: {}, config: { max_bytes: 0 } });
+  const start = startCursor(BigInt(JSON.parse(marks).createdNs));
+  let before = 0;
+  await retention.trim(
+    { manager: { streams: { info } }, payloadBytesMax: 1 },
+    new Map([[0, { ...start, sequence: 99 }]]),
+    (_partition, _cursor, bound) => void (before = bound),
+  );
+  return before;
+}
+
 testOrSkip(
   natsMissing,
   "the mark of e8f988dcb says which kept messages of NATS expire",
@@ -56,10 +75,16 @@ testOrSkip(
       const stream = () => nats.state("orders");
       // Only the stored mark is that old.
       const ageMs = Date.now() - Date.parse((await stream()).last_ts);
+      const reader = { pipelineId: "orders", stageId: "in.from-buffer" };
+      const stored = await storedText(router, noteKey(reader, "kept-0"));
+      const marks = JSON.parse(stored).note;
+      assertEquals(await expiredBefore(marks, ageMs), 2);
+      assertEquals(await expiredBefore(marks, 2 * ageMs), 0);
+
+      // A router lets nothing expire in its first minutes.
       await router.apply(shop.file(keptInNats(`${ageMs}ms`)));
       shop.sent = 4;
       await shop.delivered(3);
-      await until(async () => (await stream()).first_seq > 1);
 
       shop.arrived.clear();
       await router.ctl(
@@ -69,7 +94,7 @@ testOrSkip(
         "--to=earliest",
         "--yes",
       );
-      await shop.delivered(1);
+      await shop.delivered();
       assertEquals(
         (await router.ctl("gaps", "-o", "json")).stdout.trim(),
         "[]",
