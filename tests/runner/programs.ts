@@ -27,7 +27,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       library: run("tests/bench/library_bench.ts"),
       looking: run("tests/bench/looking_bench.ts"),
       memory: run("tests/bench/flow_memory.ts"),
-      // With the folder, Deno would also load the other benches, of which many start at once.
+      // This list names files. Given the whole folder, Deno would load each bench, and many benches run when they are loaded.
       micro: [
         "bench",
         "-A",
