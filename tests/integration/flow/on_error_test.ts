@@ -116,11 +116,11 @@ testOrSkip(
     const folder = await Deno.makeTempDir();
     stack.defer(() => Deno.remove(folder, { recursive: true }));
     stack.adopt(Deno.cwd(), Deno.chdir);
-    const faults: string[] = [];
     for (const [where, place] of Object.entries(places)) {
       for (const policy of policies) {
         // Databases and the dead letters of a run go here. Each `ctl` leaves this directory.
         Deno.chdir(folder);
+        const faults: string[] = [];
         await Promise.all(
           Object.entries(kinds).map(async ([name, kind]) => {
             const id = `${where}-${name}-${policy}`;
@@ -131,8 +131,9 @@ testOrSkip(
             );
           }),
         );
+        // A service that is gone would cost each later round its whole timeout.
+        assertEquals(faults.length, 0, faults.join("\n"));
       }
     }
-    assertEquals(faults.length, 0, faults.join("\n"));
   },
 );

@@ -5,6 +5,7 @@ import {
   serveSink,
   serveTransform,
 } from "@conveyor/grpc/connector";
+import { firstLine } from "../../../fixtures/process/text_lines.ts";
 import { runBesideStubs } from "../../../fixtures/services/python.ts";
 import type { Api, Row } from "./api.ts";
 
@@ -150,14 +151,12 @@ export async function startServices(
     new URL("service.py", import.meta.url),
   );
   const python = stack.use(await runBesideStubs(script));
-  const output = python.stdout.pipeThrough(new TextDecoderStream()).getReader();
-  const { value: port } = await output.read();
-  await output.cancel();
+  const port = await firstLine(python.stdout);
   return {
     transform: stack.use(transform).url,
     lookup: stack.use(lookup).url,
     sink: stack.use(sink).url,
     store: stack.use(store).url,
-    python: `http://127.0.0.1:${Number(port)}`,
+    python: `http://127.0.0.1:${port}`,
   };
 }
