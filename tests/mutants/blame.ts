@@ -45,7 +45,7 @@ export const blameMutants: readonly Mutant[] = [{
   job: "stored/0e33c0539_data",
   filter: "a backup",
   edits: [{
-    file: "lib/pipelines/plan/shown_ids.ts",
+    file: "lib/pipelines/plan/current_form.ts",
     from: ".map(withoutTest)",
     to: "",
   }],

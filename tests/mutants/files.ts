@@ -26,6 +26,31 @@ export const fileMutants: readonly Mutant[] = [{
   }],
   job: "lib/pipelines/plan/current_form",
 }, {
+  name: "files: get shows old options, which apply refuses",
+  edits: [{
+    file: "lib/pipelines/plan/shown_config.ts",
+    from: "withCurrentOptions(stored)",
+    to: "stored",
+  }],
+  job: "lib/pipelines/plan/shown_config",
+}, {
+  name: "files: the edit that keeps all keys hides that the cells stay texts",
+  edits: [{
+    file: "lib/pipelines/plan/cell_paths.ts",
+    from: "keepsAll ? `${step}. ${textsNote}` : step",
+    to: "step",
+  }],
+  job: "lib/pipelines/plan/current_form",
+}, {
+  name: "files: an edit of types changes the idempotency keys of rows",
+  edits: [{
+    file: "lib/connectors/shared/files/file_records.ts",
+    from: "this.#keyStart.length).decimal(start);",
+    to: "this.#keyStart.length).decimal(start + (this.#typing ? 1 : 0));",
+  }],
+  job: "stored/waiting_fixtures",
+  filter: "the pipeline load",
+}, {
   name: "files: a stored webhook refuses cells for good",
   edits: [{
     file: "lib/connectors/http/request_typing.ts",

@@ -36,8 +36,10 @@ async function checkState(
   await t.step("keeps the settings of level 8", async () => {
     assertEquals(
       await said(router, "get", "brokers"),
-      Deno.readTextFileSync(`${folder}/brokers.yaml`),
+      Deno.readTextFileSync(`${folder}/brokers.yaml`)
+        .replaceAll(/^ *repeated_names: last\n/gm, ""),
     );
+    await router.apply(await said(router, "get", "brokers"));
     await untilEqual(router, () => post(hooks, { id: 0 }, "wrong"), 401);
   });
 
@@ -74,7 +76,8 @@ async function checkState(
   });
 
   await t.step("keeps the age of a lag", async () => {
-    const leastMs = Date.now() -
+    // The router reports the age at its last measurement, which can be from before this step.
+    const leastMs = performance.timeOrigin -
       Number(Deno.readTextFileSync(`${folder}/behind-at`));
     await using admin = await AdminClient.connect(url);
     const lag = async () =>

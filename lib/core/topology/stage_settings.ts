@@ -40,7 +40,7 @@ type WithoutRoutes<S> = S extends StageSettings ? Omit<S, "routes"> : never;
 
 const kinds = [undefined, "source", "transform", "sink", "lookup"] as const;
 const unavailablePolicies = ["block", "dead_letter", "drop"] as const;
-/** A stored pipeline can have `test`, which counts as no value. */
+/** A file with `test` is refused. A sidecar gets the stored form, in which it counts as no value. */
 const errorPolicies = ["test", "dead_letter", "block"] as const;
 
 /** Label of a sink stage whose records are pulled. */

@@ -27,6 +27,9 @@ import { keyedStages, plainCellRule, typesWith } from "./keyed_columns.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
+const textsNote =
+  "All cells then stay texts, so convert each number in your code or condition";
+
 /** `open` means that the user must choose. */
 export type CellUse = "text" | "auto" | "open";
 
@@ -123,11 +126,13 @@ export function keyKeepingAdvice(
   );
   // The rule of totals also serves a dedupe stage, so it comes last and wins.
   rules.sort(([, a], [, b]) => Number(!!a.keep_empty) - Number(!!b.keep_empty));
-  const types = keyed.some((it) => it.hasAll || it.mayHaveOthers)
+  const keepsAll = keyed.some((it) => it.hasAll || it.mayHaveOthers);
+  const types = keepsAll
     ? { [otherColumns]: { type: "text", keep_empty: true } }
     : typesWith(rules, "auto");
   const option = optionText("source", "types", types);
-  return `To keep any stored keys of ${names}, set ${option}`;
+  const step = `To keep any stored keys of ${names}, set ${option}`;
+  return keepsAll ? `${step}. ${textsNote}` : step;
 }
 
 function impliedBy(

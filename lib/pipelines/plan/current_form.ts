@@ -1,16 +1,21 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Converts the old forms of a stored pipeline to options that a connector reads today. The stored text stays.
+ * Converts the old forms of a stored pipeline to the options of today. The stored text stays.
  *
  *   stored                                 runs with
+ *   on_error: test                         nothing
  *   repeated_names: last                   nothing, like each option that its connector has removed
  *   unknown_fields: warn                   unknown_fields: ignore, or nothing if the sink adds columns
  *   cells without types for a function     types: {}, so the source waits before its first cell
+ *
+ * Two old forms have no equal option. Totals without `id` have guards that `id: idempotency_key` waives. Whether
+ * Avro's logical types stay Base64 depends on the types that the source has announced: see `base64_fields.ts`.
  */
-import type {
-  ConnectorConfig,
-  PipelineConfig,
-  Stage,
+import {
+  type ConnectorConfig,
+  ErrorPolicy,
+  type PipelineConfig,
+  type Stage,
 } from "../../../proto/messages/router.ts";
 import { definitionOf } from "../../connectors/connectors.ts";
 import { readerSuffix } from "../../core/topology/buffer_stages.ts";
@@ -26,19 +31,29 @@ export function currentForm(
   stored: PipelineConfig,
   planOf: (config: PipelineConfig) => Plan,
 ): PipelineConfig {
-  const { buffer, deadLetter } = stored;
-  const config = {
-    ...stored,
-    stages: stored.stages.map(withCurrentConnector),
-    ...buffer && { buffer: currentConnector(buffer) },
-    ...deadLetter && { deadLetter: withCurrentConnector(deadLetter) },
-  };
+  const config = withCurrentOptions(stored);
   if (!mayComputeWithCells(config)) return config;
   const plan = planOf(config);
   const stages = plan.stages.map((stage) =>
     needsTypes(plan, stage) ? withOpenTypes(stage.config) : stage.config
   );
   return { ...config, stages };
+}
+
+/** The part of `currentForm` that a file can state. */
+export function withCurrentOptions(stored: PipelineConfig): PipelineConfig {
+  const { stages, buffer, deadLetter } = stored;
+  return {
+    ...stored,
+    stages: stages.map(withoutTest).map(withCurrentConnector),
+    ...buffer && { buffer: currentConnector(buffer) },
+    ...deadLetter && { deadLetter: withCurrentConnector(deadLetter) },
+  };
+}
+
+function withoutTest(stage: Stage): Stage {
+  const { onError, ...rest } = stage;
+  return onError === ErrorPolicy.Test ? rest : stage;
 }
 
 function withCurrentConnector<Part extends Pick<Stage, "connector">>(

@@ -7,11 +7,7 @@
  * So the cursor, the slot and the idempotency keys still come from `p/read`.
  * `status` shows `orders`, and `offsets reset p/orders` resets `p/read`.
  */
-import {
-  ErrorPolicy,
-  type PipelineConfig,
-  type Stage,
-} from "../../../proto/messages/router.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { quote } from "../../base/errors.ts";
 import {
   hostedName,
@@ -30,21 +26,6 @@ export type Identified = Pick<PipelineConfig, "id" | "shownId" | "was">;
 
 export function shownId({ id, shownId }: Identified): string {
   return shownId ?? id;
-}
-
-/** A stored pipeline as its file has it. */
-export function shownConfig(stored: PipelineConfig): PipelineConfig {
-  const shown = <Part extends Identified>(part: Part): Part => {
-    const { shownId: id = part.id, ...rest } = part;
-    return { ...rest, id } as Part;
-  };
-  return withStages(shown(stored), stored.stages.map(shown).map(withoutTest));
-}
-
-/** A stored stage can have `on_error: test`. It runs with the default, and a file must not have that value. */
-function withoutTest(stage: Stage): Stage {
-  const { onError, ...rest } = stage;
-  return onError === ErrorPolicy.Test ? rest : stage;
 }
 
 /** Replaces each stage by the one at its index. Edges and rules follow the new ids. */

@@ -13,7 +13,7 @@ import {
 import { layoutOf } from "./graph_layout.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
-import { shownConfig } from "../../pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../pipelines/plan/shown_config.ts";
 import { pollsBy } from "../../core/topology/function_settings.ts";
 
 export interface PipelineShape

@@ -13,7 +13,8 @@ import { configOf } from "../../pipelines/plan/stored_plan.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { Query } from "./query.ts";
 import type { PipelineText, Session } from "./types.ts";
-import { shownConfig, storedIds } from "../../pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../pipelines/plan/shown_config.ts";
+import { storedIds } from "../../pipelines/plan/shown_ids.ts";
 
 const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 

@@ -21,7 +21,8 @@ import { onDirectory } from "./next_steps.ts";
 import { findingsOf } from "./run_findings.ts";
 import type { RunWarnings } from "./run_warnings.ts";
 import type { SkippedRecords } from "./skipped_records.ts";
-import { Ids, shownConfig } from "../../../pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../../pipelines/plan/shown_config.ts";
+import { Ids } from "../../../pipelines/plan/shown_ids.ts";
 
 interface EndedRun {
   readonly plan: Plan;

@@ -12,7 +12,7 @@ import { storedConfig } from "../../../core/cluster/state/pipeline_outline.ts";
 import type { Handlers } from "../../../core/net/rpc/handler.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 import { knownId } from "../../../pipelines/plan/edits/edit.ts";
-import { shownConfig } from "../../../pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../../pipelines/plan/shown_config.ts";
 import type { PipelineEdits } from "./edits/pipeline_edits.ts";
 import { configFor } from "./shown_secrets.ts";
 

@@ -29,7 +29,7 @@ import type { ReplicatedState } from "../../../core/cluster/consensus/replicated
 import { refusalError } from "../../../core/cluster/state/answer.ts";
 import { DraftPipelines } from "../../../core/cluster/state/draft_pipelines.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
-import { shownConfig } from "../../../pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../../pipelines/plan/shown_config.ts";
 import { configOf } from "../../../pipelines/plan/stored_plan.ts";
 import { jointCommands, type Step, wholeStep } from "./edits/joint_entry.ts";
 import {

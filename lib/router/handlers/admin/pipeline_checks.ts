@@ -23,7 +23,8 @@ import { loopWarnings } from "../../../core/topology/loop_warnings.ts";
 import { nameWarnings } from "../../../core/topology/name_warnings.ts";
 import { requireRoom } from "../../hosting/stages/hosted_bounds.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
-import { shownConfig, shownId } from "../../../pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../../pipelines/plan/shown_config.ts";
+import { shownId } from "../../../pipelines/plan/shown_ids.ts";
 
 /** The plan of a configuration without faults. */
 export function checkedPlan(written: PipelineConfig | undefined): Plan {

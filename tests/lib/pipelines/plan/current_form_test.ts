@@ -45,6 +45,17 @@ Deno.test("a stored unknown_fields: warn ignores a field, unless the sink adds c
   }
 });
 
+Deno.test("an edit that keeps all cells as texts says that the code must convert them", () => {
+  const dedupe = { dedupe: { key: "json.id", within: "1h" } };
+  const editFor = (...stages: object[]) =>
+    neededEdits(stored([lines, ...stages, out], 0, { path: "a.csv" }))[0].edit;
+  assertMatch(
+    editFor(code, dedupe),
+    /"\*": { type: text.* convert each number/,
+  );
+  assertMatch(editFor(dedupe, code), /{ id: text, "\*": auto }$/);
+});
+
 Deno.test("stored cells without types wait only before a function or a condition", () => {
   const csv = { path: "a.csv" },
     dedupe = { dedupe: { key: "json.id", within: "1h" } };

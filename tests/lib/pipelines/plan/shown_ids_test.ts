@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { firstPlan } from "../../../../lib/pipelines/plan/edits/renames.ts";
-import { Ids, shownConfig } from "../../../../lib/pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../../../lib/pipelines/plan/shown_config.ts";
+import { Ids } from "../../../../lib/pipelines/plan/shown_ids.ts";
 import { buffer, logged, planFrom } from "../../../fixtures/flow/plans.ts";
 
 const written = planFrom(

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { storedForm } from "../../../../../lib/pipelines/plan/edits/renames.ts";
-import { shownConfig } from "../../../../../lib/pipelines/plan/shown_ids.ts";
+import { shownConfig } from "../../../../../lib/pipelines/plan/shown_config.ts";
 import type { PipelineConfig } from "../../../../../proto/messages/router.ts";
 import { logged, planFrom } from "../../../../fixtures/flow/plans.ts";
 
