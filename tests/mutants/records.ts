@@ -2,6 +2,15 @@
 import type { Mutant } from "./mutant.ts";
 
 export const recordMutants: readonly Mutant[] = [{
+  name: "checked JSON: one checked record spares the whole call its check",
+  job: "integration/http/checked_json",
+  filter: "shares its call",
+  edits: [{
+    file: "lib/core/flow/stages/batch_run.ts",
+    from: "buffers.every((each) => each.isJsonLines)",
+    to: "buffers.some((each) => each.isJsonLines)",
+  }],
+}, {
   name:
     "sink client forgets uncommitted records when a proxy resets its stream",
   job: "integration/net/proxied_services",

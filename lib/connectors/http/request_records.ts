@@ -27,6 +27,12 @@ import type { HttpSourceOptions } from "./definition.ts";
 import { formJson, queryMetadata } from "./form_fields.ts";
 import type { SignedId } from "./signatures.ts";
 
+export interface RequestRecords {
+  readonly records: readonly MessageInit<Record>[];
+  /** As in `Deliver`. */
+  readonly isJsonLines: boolean;
+}
+
 /** `body` is not compressed. */
 export function recordsOfRequest(
   headers: Headers,
@@ -35,7 +41,7 @@ export function recordsOfRequest(
   body: Uint8Array,
   options: HttpSourceOptions,
   signedId?: SignedId,
-): readonly MessageInit<Record>[] {
+): RequestRecords {
   const { keep_headers: kept, record_type: recordType } = options;
   const metadata = kept.length === 0 ? { path } : Object.fromEntries([
     ...kept.filter((name) => headers.has(name))
@@ -50,14 +56,17 @@ export function recordsOfRequest(
   const withBody = options.id_with_body ?? !signedId?.isUnique;
   const key = id && digest(withBody ? [id, path, body] : [id, path]);
   const contentType = headers.get("content-type") ?? "";
-  const { rows, error } = checkedRows(body, contentType, options);
-  return rows.map(({ payload, cells }, at) => ({
+  const { rows, error, flags = 0 } = checkedRows(body, contentType, options);
+  const records = rows.map(({ payload, cells }, at) => ({
     id: key ? { idempotencyKey: Buffer.from(`${key}:${at}`) } : undefined,
     recordType: error ? unreadableType : recordType,
     payload,
     ...cells && { cells },
     metadata: error ? { ...metadata, error } : metadata,
   }));
+  const isJsonLines = rows.length === 1 && flags !== 0 &&
+    !(flags & JsonFlag.LineEnds);
+  return { records, isJsonLines };
 }
 
 /** As in `KeyedRequest`. Undefined if the request has no id. All its records share their key's start and their metadata. */
@@ -74,21 +83,29 @@ export function identityOf(
   );
 }
 
-/**
- * `error` says why a body that is passed on whole is not the JSON that its type announces. The answer is
- * no 400, because many senders of webhooks would drop the body.
- */
+interface CheckedRows {
+  readonly rows: readonly CellRow[];
+  /**
+   * Says why a body that is passed on whole is not the JSON that its type announces. The answer is no 400, because
+   * many senders of webhooks would drop the body.
+   */
+  readonly error?: string;
+  /** The result of `scanJson` for the first row. Absent if it was not scanned, or is not JSON. */
+  readonly flags?: number;
+}
+
 function checkedRows(
   body: Uint8Array,
   contentType: string,
   options: HttpSourceOptions,
-): { readonly rows: readonly CellRow[]; readonly error?: string } {
+): CheckedRows {
   const rows = rowsIn(body, contentType, options), payload = rows[0]?.payload;
   if (
     options.format || options.records_at || !payload?.length ||
-    !/^application\/json\b(?!-)/i.test(contentType) ||
-    scanJson(viewOf(payload), 0, payload.length) !== 0
+    !/^application\/json\b(?!-)/i.test(contentType)
   ) return { rows };
+  const flags = scanJson(viewOf(payload), 0, payload.length);
+  if (flags !== 0) return { rows, flags };
   const mended = isUtf8(payload) &&
     withQuotedNonFinite(Buffer.from(payload).toString());
   if (mended) return { rows: [{ payload: mended.written }] };

@@ -77,7 +77,7 @@ function webhook(
         const reason = signed.isOld ? "signature_age" : "signature";
         throw new RefusedRequest(401, signed.reason, reason);
       }
-      const read = recordsOfRequest(
+      const { records: read, isJsonLines } = recordsOfRequest(
         headers,
         path,
         queryOf(url),
@@ -92,7 +92,10 @@ function webhook(
       const keyed = identity === undefined
         ? undefined
         : { identity, onLeft: onSenderLeft(request) };
-      return { count, settled: count > 0 ? deliver(records, keyed) : [] };
+      const settled = count > 0
+        ? deliver(records, keyed, isJsonLines && records === read)
+        : [];
+      return { count, settled };
     } finally {
       if (body) port.bodies.release(body);
     }

@@ -33,6 +33,8 @@ export interface CallLimits {
   readonly parts?: number;
   /** True if the size of a batch or a rate leaves records of the lane for a later call. */
   readonly isFull?: boolean | undefined;
+  /** True if all records are from a RecordBuffer with this mark. */
+  readonly isJsonLines?: boolean | undefined;
   /** True if a rate has counted the call for this moment, so that it should not be delayed. */
   readonly isRated?: boolean;
   /** True if the stage says that its target replaces records. */

@@ -28,6 +28,11 @@ export class RecordBuffer {
    * stages that split, so it stays the same if an edit adds or removes another stage.
    */
   parts: 0 | Float64Array = 0;
+  /**
+   * True if a connector of this router has found that each payload is JSON without a line end. The mark is in no
+   * message, so no producer can set it, and the outputs of a stage lack it.
+   */
+  isJsonLines = false;
   /** When a stage first queued records of it, by the monotonic clock. */
   queuedMs: number | undefined;
   readonly #owner: BufferOwner;

@@ -207,8 +207,8 @@ export class LocalAttempt implements Attempt, SourceListener {
       // With the whole buffer, the flow can free the memory at once.
       const whole = new Uint8Array(bytes.buffer);
       this.rewound = batch.rewound;
-      if (blockBytes === undefined) this.#session.accept(whole, 0, length);
-      else this.#session.acceptBlock(whole);
+      if (blockBytes !== undefined) this.#session.acceptBlock(whole);
+      else this.#session.accept(whole, 0, length, batch.isJsonLines);
     } catch (error) {
       this.#stop(asConveyorError(error));
     }

@@ -72,6 +72,8 @@ export interface SentBatch {
   /** Set if `bytes` is the message of a block: about the bytes of its records. */
   readonly blockBytes?: number;
   readonly rewound?: Rewound | undefined;
+  /** As in a RecordBuffer. */
+  readonly isJsonLines?: boolean;
   /** True for the empty batch that follows all records of a read with `until`. */
   readonly isEnd?: boolean;
   /** Set in an empty batch if the read waits, as in a RecordBatch. */

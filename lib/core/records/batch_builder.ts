@@ -37,6 +37,8 @@ export class BatchBuilder {
   /** The type, the metadata and the event time, as serialized fields of a Record. */
   readonly fields: ByteWriter;
   count = 0;
+  /** The number of records whose payload is known to be JSON without a line end. */
+  jsonLines = 0;
   /** For each border between records, the lengths of the four columns. */
   #borders: Uint32Array;
 

@@ -28,6 +28,8 @@ export type EntryVisitor = (
 const empty: Uint8Array = new Uint8Array(0);
 
 export class BatchView {
+  /** True if the source has found that each payload is JSON without a line end. */
+  isJsonLines = false;
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #count: number;

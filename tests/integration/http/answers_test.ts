@@ -95,7 +95,7 @@ function payloadOf(text: string, type: string, given = {}) {
   const options = optionsOf(httpSource, { listen: "127.0.0.1:1", ...given });
   const body = Uint8Array.from(text, (char) => char.charCodeAt(0));
   const headers = new Headers({ "content-type": type });
-  const [record] = recordsOfRequest(headers, "/", "", body, options);
+  const [record] = recordsOfRequest(headers, "/", "", body, options).records;
   assertEquals(record.metadata, { path: "/" });
   return record.payload;
 }

@@ -24,10 +24,13 @@ export interface Listener<Port = unknown> {
  * Resolves when all are settled, with the reasons for records that
  * can never be accepted. Rejects with `Unavailable` or `ResourceExhausted` if the sender must send
  * them again. Of `id`, only `idempotencyKey` counts.
+ *
+ * `isJsonLines` promises that each payload is JSON without a line end. A sink then writes it as a line without a check.
  */
 export type Deliver = (
   records: readonly MessageInit<Record>[],
   request?: KeyedRequest,
+  isJsonLines?: boolean,
 ) => Promise<readonly string[]>;
 
 /** A request whose retry the source can recognise. The records of a retry are not delivered again. */

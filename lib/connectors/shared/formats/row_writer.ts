@@ -105,7 +105,8 @@ export function withHead(head: Uint8Array, rows: Uint8Array): Uint8Array {
 /** Appends the payload as one line of JSON, with its line end. */
 export function jsonLine(batch: BatchView, i: number, out: ByteWriter): void {
   requireReadable(batch, i);
-  oneLine(batch, i, scanPayload(batch, i), out);
+  if (batch.isJsonLines) textLine(batch, i, out);
+  else oneLine(batch, i, scanPayload(batch, i), out);
 }
 
 /** As `jsonLine`, for a payload that must be an object. */

@@ -16,8 +16,6 @@ import type {
 } from "../../../../proto/messages/common.ts";
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { setIngestionTime } from "../../../../proto/ingestion_time.ts";
-import type { BadTexts } from "../../../../proto/bad_texts.ts";
-import type { RecordView } from "../../../../proto/record_view.ts";
 import { hasOldNumbers } from "../../records/batch_marks.ts";
 import { BlockView } from "../block_view.ts";
 import { admit } from "./admission.ts";
@@ -28,7 +26,11 @@ import { countOutcomes } from "./outcome_counts.ts";
 import { arrivalOf } from "./settlement_latency.ts";
 import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
 import { StreamCredit } from "./stream_credit.ts";
-import { type WaitingBatch, WaitingBatches } from "./waiting_batches.ts";
+import {
+  type ReadBatch,
+  type WaitingBatch,
+  WaitingBatches,
+} from "./waiting_batches.ts";
 import { leavesPartition } from "./partition_starts.ts";
 import { NextBatch } from "./next_batch.ts";
 import { RefusedSeries } from "./refused_series.ts";
@@ -212,21 +214,26 @@ export class SourceSession implements BatchSender {
    * malformed batch. Throws Unavailable while the flow drains, so that the source sends the batch again. It might
    * treat a rejection as final.
    */
-  accept(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
+  accept(
+    bytes: Uint8Array,
+    start = 0,
+    end: number = bytes.length,
+    isJsonLines = false,
+  ): void {
     if (!this.#isOpenFor(bytes)) return;
     const { view, badTexts } = this.#batches.read(bytes, start, end);
     this.#listener.requireSources?.(view.ids);
     if (view.count === 0) {
       this.awaitsAcks(awaitedAcksIn(bytes.subarray(start, end)));
     }
-    this.#add(view, badTexts, end - start);
+    this.#add({ view, badTexts, bytes: end - start, isJsonLines });
   }
 
   /** The same for the message of a block, which only a connector of this router can send. */
   acceptBlock(message: Uint8Array): void {
     if (!this.#isOpenFor(message)) return;
     const view = new BlockView(message);
-    this.#add(view, new Map(), view.countedBytes);
+    this.#add({ view, badTexts: new Map(), bytes: view.countedBytes });
   }
 
   #isOpenFor(bytes: Uint8Array): boolean {
@@ -237,10 +244,11 @@ export class SourceSession implements BatchSender {
     return !this.closed;
   }
 
-  #add(view: RecordView, badTexts: BadTexts, size: number): void {
+  #add(read: ReadBatch): void {
+    const { view, bytes } = read;
     const { context, sources, pipelineId } = this.#host;
     this.#batches.requireHolds(view);
-    this.#batches.requireRoom(view, size);
+    this.#batches.requireRoom(view, bytes);
     const { count, ids } = view;
     const [sourceId] = ids.sourceIds;
     const isPulled = this.#pulledFrom !== undefined;
@@ -254,14 +262,7 @@ export class SourceSession implements BatchSender {
     this.#isSilent = false;
     const arrivedMs = context.ports.clock.monotonicMs();
     const account = this.#source?.account ?? new SourceAccount("");
-    this.#batches.add({
-      view,
-      badTexts,
-      bytes: size,
-      account,
-      credit,
-      arrivedMs,
-    });
+    this.#batches.add({ ...read, account, credit, arrivedMs });
     this.#inFlight += count;
     if (count > 0) this.#sender.sent(count);
     this.update();
@@ -330,6 +331,7 @@ export class SourceSession implements BatchSender {
       batch.countBytes(admitted[0]!.source.account, bytes);
       context.tracer?.accepted(batch, slots);
       const buffer = batch.bufferOf(slots);
+      buffer.isJsonLines = waiting.isJsonLines === true;
       // A sidecar passes its pulled records on as a producer that resends and replays.
       const mayBePulled = this.#order !== undefined && replays;
       const pushedMs = mayBePulled ? nowMs - passedPullMs : nowMs;

@@ -23,11 +23,16 @@ const waitingSourceShare = 1 / 8;
 /** The field of the id in a RecordBatch. */
 const batchIdTag = 0x0a;
 
-export interface WaitingBatch {
+export interface ReadBatch {
   readonly view: RecordView;
   /** Records with text that is not UTF-8. */
   readonly badTexts: BadTexts;
   readonly bytes: number;
+  /** As in a RecordBuffer. */
+  readonly isJsonLines?: boolean;
+}
+
+export interface WaitingBatch extends ReadBatch {
   /** The account that these bytes count for while they wait. */
   readonly account: SourceAccount;
   /** When the batch was read, by the monotonic clock. */

@@ -274,6 +274,7 @@ export class BatchRun {
       records: call.sent.length,
       isFull: this.#lane.queue.count > 0 ||
         this.#calls.count > call.positions.length,
+      isJsonLines: this.batch.buffers.every((each) => each.isJsonLines),
       fences,
       held: () => this.batch.unfinished(),
       mayLeave: this.#lane.isShared && !this.#retries,

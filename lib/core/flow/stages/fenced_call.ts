@@ -68,6 +68,7 @@ export function fencedCall(
     signal: untimed?.signal ?? signal,
     feed: limits.feed,
     isFull: limits.isFull,
+    isJsonLines: limits.isJsonLines,
     isRated: endRated !== undefined,
     hasReplacesBy: stage.settings.targetKey?.from === "stage",
     lostAnswer: (next) => cause = graverCause(cause, next),

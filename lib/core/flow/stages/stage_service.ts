@@ -60,6 +60,8 @@ export interface Sending extends CallRecords {
   readonly mayLeave: boolean;
   /** True if records of the lane are left for a later call. */
   readonly isFull?: boolean;
+  /** As in CallLimits. */
+  readonly isJsonLines?: boolean;
   readonly feed?: Feed | undefined;
   readonly answered: (answer: Uint8Array, call: ServiceCall) => void;
   readonly failed: (error: ConveyorError, call: ServiceCall) => void;
@@ -256,6 +258,7 @@ export class StageService {
       signal: watch?.signal ?? run.signalFor(hasTimeout),
       feed: sent.feed,
       isFull: sent.isFull,
+      isJsonLines: sent.isJsonLines,
       lostAnswer: () => call.isUnanswered = true,
       progressed: () => this.#noteProgress(timed),
     }, sent).then((answer) => {

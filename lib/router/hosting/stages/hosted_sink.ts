@@ -52,6 +52,7 @@ export class HostedSink {
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
         leaseId: limits.lease?.id,
         hasReplacesBy: limits.hasReplacesBy ?? false,
+        isJsonLines: limits.isJsonLines ?? false,
       };
       if (this.#isLookup) {
         return await this.#connector.call("lookUp", request, limits);

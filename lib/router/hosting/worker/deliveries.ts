@@ -84,7 +84,7 @@ export class Deliveries {
     this.#rest = isOn ? new Rest(collectRequestsMs) : undefined;
   }
 
-  readonly deliver: Deliver = (records, request) => {
+  readonly deliver: Deliver = (records, request, isJsonLines = false) => {
     if (!this.#isOpen) return Promise.reject(notTaken());
     if (records.length === 0) return Promise.resolve([]);
     if (request && this.retries.isSettled(request)) return Promise.resolve([]);
@@ -113,6 +113,7 @@ export class Deliveries {
         batch.idempotencyKey.text(crypto.randomUUID());
       }
       batch.add(record);
+      if (isJsonLines) batch.jsonLines++;
       this.#unsettled.set(this.#count++, delivery);
     }
     delivery.bytes = batch.byteLength(batch.count - records.length);

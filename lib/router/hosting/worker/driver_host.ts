@@ -263,6 +263,7 @@ export class DriverHost implements DriverCalls {
     const batch = hasBlocks(request.bytes)
       ? BlockBatch.ofMessage(request.bytes)
       : BatchView.ofRequest(request.bytes);
+    batch.isJsonLines = request.isJsonLines ?? false;
     const checkLease = this.#lease.checkOf(request.leaseId);
     if (checkLease) await checkLease();
     // The retry of a call that has timed out may have been written already.

@@ -208,8 +208,8 @@ export class SourceReads {
     await this.#source.close?.();
   }
 
-  readonly #deliver: Deliver = (records, request) =>
-    this.#deliveries?.deliver(records, request) ?? Promise.reject(notTaken());
+  readonly #deliver: Deliver = (...delivery) =>
+    this.#deliveries?.deliver(...delivery) ?? Promise.reject(notTaken());
 
   readonly #skipped = (): string | undefined => {
     const text = "listen" in this.#source
@@ -360,6 +360,7 @@ export class SourceReads {
     { refuse, stretches }: Sending = {},
   ): Promise<void> {
     const { read, sourceId, partition, recordBytesMax } = request;
+    const isJsonLines = batch.jsonLines === batch.count;
     const bytesOf = (from: number, to: number) =>
       batch.serializedMax(sourceId, from, to);
     for (let from = 0, to; from < batch.count; from = to) {
@@ -384,7 +385,7 @@ export class SourceReads {
       }
       const hasOthers = this.#reads.size > 1;
       const { sent, admitted } = this.#queue.add(
-        { read, bytes, count, rewound: stretch?.rewound },
+        { read, bytes, count, rewound: stretch?.rewound, isJsonLines },
         hasOthers,
       );
       // The driver would hold several copies of a second large record meanwhile.

@@ -126,6 +126,8 @@ export interface WriteRequest {
   /** The lease of the router, if another router can take the records over. */
   readonly leaseId?: string | undefined;
   readonly hasReplacesBy?: boolean;
+  /** As in a BatchView. */
+  readonly isJsonLines?: boolean;
 }
 
 export interface LagRequest {

@@ -24,6 +24,15 @@ Deno.test("Deliveries puts requests into one batch, and answers each when its ow
   assertEquals(await two, ["too large"]);
 });
 
+Deno.test("Deliveries counts the records that the source has checked", async () => {
+  const deliveries = listening();
+  const next = deliveries.next();
+  void deliveries.deliver([{}, {}], undefined, true);
+  void deliveries.deliver([{}]);
+  const { batch } = (await next)!;
+  assertEquals([batch.jsonLines, batch.count], [2, 3]);
+});
+
 Deno.test("Deliveries asks the sender to try again unless every record is settled", async () => {
   const deliveries = listening();
   const next = deliveries.next();
