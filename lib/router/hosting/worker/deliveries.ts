@@ -19,6 +19,8 @@ import { type OpenRequest, RequestRetries } from "./request_retries.ts";
 /** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
 const deliveredRecordsMax = 100_000;
 export const deliveredBytesMax = 64 * 1024 * 1024;
+/** A batch with so many bytes takes no further request. It is below the size of a message, so that the last request fits too. */
+export const fullBatchBytes = pullBatchBytes * 7 / 8;
 /** With this many unsettled records, a port collects requests for this time. Each batch costs the router CPU time. */
 export const busyDeliveryRecords = 16;
 const busyDeliveryMs = 1;
@@ -219,7 +221,7 @@ export class Deliveries {
 }
 
 function isFull(batch: BatchBuilder): boolean {
-  return batch.byteLength() >= pullBatchBytes / 2;
+  return batch.byteLength() >= fullBatchBytes;
 }
 
 export function notTaken(): ConveyorError {

@@ -6,8 +6,8 @@ import {
   busyDeliveryRecords,
   deliveredBytesMax,
   Deliveries,
+  fullBatchBytes,
 } from "../../../../../lib/router/hosting/worker/deliveries.ts";
-import { pullBatchBytes } from "../../../../../lib/core/limits.ts";
 import { fixedRests } from "../../../../fixtures/drivers/fixed_rests.ts";
 
 const listening = () => new Deliveries(0n, new AbortController().signal);
@@ -122,7 +122,7 @@ Deno.test("Deliveries rests until a batch is full, or the read stops", async () 
   void deliveries.deliver([{}]);
   await nextTurn();
   await nextTurn();
-  void deliveries.deliver([{ payload: new Uint8Array(pullBatchBytes / 2) }]);
+  void deliveries.deliver([{ payload: new Uint8Array(fullBatchBytes) }]);
   assertEquals((await collected)!.batch.count, 2);
   void deliveries.deliver([{}]);
   await deliveries.next();
