@@ -13,10 +13,26 @@ export const fileMutants: readonly Mutant[] = [{
   name: "files: a delete in a Delta table passes unseen",
   edits: [{
     file: "lib/connectors/shared/files/delta_rewrites.ts",
-    from: "if (wasRead && at > passed) change = commit;",
-    to: "",
+    from: "commit.removed.some(hasSentRows)",
+    to: "false",
   }],
   job: "lib/connectors/shared/files/delta_rewrites",
+}, {
+  name: "files: a vacuum hides a delete in a Delta table",
+  edits: [{
+    file: "lib/connectors/shared/files/delta_rewrites.ts",
+    from: "lost!.matches(path)",
+    to: "false",
+  }],
+  job: "lib/connectors/shared/files/delta_rewrites",
+}, {
+  name: "files: a vacuum hides a delete in a Delta table in a bucket",
+  edits: [{
+    file: "lib/connectors/s3/table_objects.ts",
+    from: "if (!isUnread) this.#readCount++;",
+    to: "this.#readCount = Infinity;",
+  }],
+  job: "integration/s3/vacuum",
 }, {
   name: "files: stored cells without types reach a function",
   edits: [{

@@ -41,6 +41,15 @@ export class ClosedFiles {
     return this.#spans.isExact;
   }
 
+  /** The time of the newest file, or -1. */
+  get newestMs(): number {
+    return this.#spans.toMs;
+  }
+
+  areAllIn(files: readonly Content[]): boolean {
+    return files.filter((file) => this.has(file)).length >= this.#spans.count;
+  }
+
   /** The identities of the files. */
   keys(): Iterable<string> {
     return this.#byId.keys();

@@ -77,7 +77,7 @@ export class FileFinder implements Disposable {
   #scanned: Listing | undefined;
   #isFirstScan = true;
   /** After an edit of `path` or `exclude`, the files of the old path must not count as rotated or lost. */
-  readonly #isSamePath: boolean;
+  readonly isSamePath: boolean;
 
   constructor(options: FileSettings, cursor: string, stage: StageContext) {
     this.#options = options;
@@ -86,7 +86,7 @@ export class FileFinder implements Disposable {
     this.#rotations = new QuickRotations(stage);
     this.parked = bookmarksOf(cursor, options.follow);
     this.closed = new ClosedFiles(spansOf(cursor));
-    this.#isSamePath = cursor.startsWith(cursorStart(options));
+    this.isSamePath = cursor.startsWith(cursorStart(options));
   }
 
   /** True if not all files can stay open. */
@@ -129,7 +129,7 @@ export class FileFinder implements Disposable {
     this.faults = new Map(listing.faults);
     for (const [id, { isOwed }] of this.#isFirstScan ? this.parked : []) {
       // A new file with the content of a removed one must not count as its copy.
-      const isOver = !this.#isSamePath || when_done && !isOwed;
+      const isOver = !this.isSamePath || when_done && !isOwed;
       if (isOver && !files.has(id)) this.parked.delete(id);
     }
     const unnamed = [...files.values()].filter(({ id }) => !this.#isNamed(id));
@@ -258,7 +258,7 @@ export class FileFinder implements Disposable {
     }
     const continued = await this.#followReplaced(fresh);
     const lost = [...gone, ...cut.map((file) => traceOf(file, false, files))];
-    const isResumed = follow && this.#isFirstScan && this.#isSamePath;
+    const isResumed = follow && this.#isFirstScan && this.isSamePath;
     // An archive without a position was skipped, so it can be the copy of a file.
     const candidates = (lost.length > 0 || isResumed ? await neighbors() : [])
       .filter((file) =>

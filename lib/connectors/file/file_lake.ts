@@ -1,5 +1,5 @@
 /** The data set in the folders of a `file` source. */
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import type { Log } from "../../base/log.ts";
 import { nextTurn } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
@@ -18,7 +18,7 @@ import {
   matchingFiles,
   slashed,
 } from "./listing.ts";
-import { baseFolder } from "./path_pattern.ts";
+import { baseFolder, PathPattern } from "./path_pattern.ts";
 
 export interface LakeListing extends Listing {
   /** The matching files that their table has removed. */
@@ -59,6 +59,21 @@ export class FileLake extends Lake {
     const recognized = recognizer();
     const removed = listing.removed.map((file) => recognized(file));
     return { ...asKnown(listing, recognized), removed };
+  }
+
+  /** True if a listing would have a file with this path. */
+  matches(path: string): boolean {
+    const pattern = new PathPattern(this.#options);
+    const folders = slashed(relative(pattern.base, path)).split("/");
+    const name = folders.pop()!;
+    let steps = pattern.first, folder = pattern.base;
+    for (const each of folders) {
+      folder = join(folder, each);
+      if (each === ".." || pattern.excludes(folder, true)) return false;
+      steps = pattern.below(steps, each, false);
+    }
+    return pattern.hasFiles(steps) && pattern.matchesFile(name) &&
+      !pattern.excludes(path, false);
   }
 
   async #list(countMax: number | undefined): Promise<LakeListing> {

@@ -1,6 +1,6 @@
 /** Keeps a `file` source from reading rows that a Delta table has only moved to other files. */
 import type { ReadGap } from "../shared/contract/contract.ts";
-import type { Progress } from "../shared/files/delta_rewrites.ts";
+import type { LostFiles, Progress } from "../shared/files/delta_rewrites.ts";
 import { firstBookmark } from "./file_cursor.ts";
 import type { FileFinder } from "./file_finder.ts";
 import type { LakeListing } from "./file_lake.ts";
@@ -8,7 +8,7 @@ import type { FoundFile, Listing } from "./listing.ts";
 
 type Known = Pick<
   FileFinder,
-  "lake" | "open" | "parked" | "waiting" | "closed"
+  "lake" | "open" | "parked" | "waiting" | "closed" | "isSamePath"
 >;
 
 /** The files of Delta tables in one listing. */
@@ -16,6 +16,7 @@ export class TableFiles {
   readonly #known: Known;
   readonly #listing: Listing;
   readonly #byPath: ReadonlyMap<string, FoundFile>;
+  readonly #lost: LostFiles | undefined;
   #sent: readonly string[] = [];
   /** True if the comparison of the closed files can show that more copies were sent. */
   #isUnsure = false;
@@ -32,6 +33,7 @@ export class TableFiles {
         ...listing.files.values(),
       ]
       : [];
+    this.#lost = lake.hasLogs ? lostFiles(known, all) : undefined;
     this.#byPath = new Map(
       all.filter(({ path }) => lake.isLogged(path)).map((it) => [it.path, it]),
     );
@@ -67,7 +69,7 @@ export class TableFiles {
   #rewrites(): ReturnType<Known["lake"]["rewrites"]> {
     const found = this.#byPath.entries()
       .map(([path, file]) => [path, this.#progressOf(file)] as const);
-    return this.#known.lake.rewrites(new Map(found));
+    return this.#known.lake.rewrites(new Map(found), this.#lost);
   }
 
   #progressOf(file: FoundFile): Progress {
@@ -78,4 +80,19 @@ export class TableFiles {
     if (!closed.has(file)) return "unread";
     return closed.isExact ? "read" : "begun";
   }
+}
+
+function lostFiles(
+  { lake, open, parked, closed, isSamePath }: Known,
+  found: readonly FoundFile[],
+): LostFiles | undefined {
+  const ids = new Set(found.map(({ id }) => id));
+  const unnamed = found.filter(({ id }) => !open.has(id) && !parked.has(id));
+  const hasAll = ids.isSupersetOf(parked) && closed.areAllIn(unnamed);
+  if (hasAll || !isSamePath) return undefined;
+  return {
+    newestMs: parked.values()
+      .reduce((ms, it) => Math.max(ms, it.modifiedMs), closed.newestMs),
+    matches: (path) => lake.matches(path),
+  };
 }

@@ -140,6 +140,13 @@ export class ObjectCursor {
     return this.#read.has(version) || version === this.#begun?.version;
   }
 
+  /** Undefined if a listing with so many read objects has all that were read. Spans forget theirs, so they prove nothing. */
+  newestMsIfLacking(readCount: number): number | undefined {
+    const { size } = this.#read;
+    if (size <= readCount && size < objectsRemembered) return undefined;
+    return Math.max(...this.#read.values().map(timeOf));
+  }
+
   isBegun(object: ListedObject): boolean {
     return versionOf(object) === this.#begun?.version;
   }

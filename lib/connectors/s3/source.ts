@@ -176,7 +176,7 @@ class ObjectReader implements Reader {
     while (!signal.aborted) {
       const before = cursor.position;
       const leftovers = new Leftovers();
-      const tables = new TableObjects(lake, cursor);
+      const tables = new TableObjects(lake, cursor, selectionOf(options));
       const { oldest, hasMatch, subfolders } = await unreadObjects(
         reading,
         leftovers,

@@ -1,8 +1,9 @@
 /** Keeps an `s3` source from reading rows that a Delta table has only moved to other objects. */
 import type { SourceEvent } from "../shared/contract/contract.ts";
-import type { Progress } from "../shared/files/delta_rewrites.ts";
+import type { LostFiles, Progress } from "../shared/files/delta_rewrites.ts";
 import type { Lake } from "../shared/files/lake.ts";
 import type { ListedObject } from "./bucket.ts";
+import type { KeySelection } from "./key_selection.ts";
 import type { ObjectCursor } from "./object_cursor.ts";
 
 /** The objects of Delta tables in one listing. */
@@ -11,14 +12,18 @@ export class TableObjects {
   readonly #cursor: ObjectCursor;
   readonly #objects = new Map<string, ListedObject>();
   readonly #progress = new Map<string, Progress>();
+  readonly #selection: KeySelection;
+  #readCount = 0;
 
-  constructor(lake: Lake, cursor: ObjectCursor) {
+  constructor(lake: Lake, cursor: ObjectCursor, selection: KeySelection) {
+    this.#selection = selection;
     this.#lake = lake;
     this.#cursor = cursor;
   }
 
   /** Takes a matching object, also one that its table has removed. */
   see(object: ListedObject, isUnread: boolean): void {
+    if (!isUnread) this.#readCount++;
     if (!this.#lake.isLogged(object.key)) return;
     const rest = this.#cursor.isBegun(object) ? "begun" : "unread";
     this.#objects.set(object.key, object);
@@ -32,6 +37,7 @@ export class TableObjects {
     const cursor = this.#cursor, progress = this.#progress;
     const { copies, originals, sent, gaps } = await this.#lake.rewrites(
       progress,
+      this.#lost(),
     );
     yield* gaps;
     const listed = (keys: readonly string[]) =>
@@ -42,5 +48,12 @@ export class TableObjects {
       ...listed([...originals].filter((key) => progress.get(key) !== "read")),
       ...unread.filter(({ key }) => !copies.has(key)),
     ];
+  }
+
+  #lost(): LostFiles | undefined {
+    const newestMs = this.#cursor.newestMsIfLacking(this.#readCount);
+    if (newestMs === undefined) return undefined;
+    const { prefix, fits } = this.#selection;
+    return { newestMs, matches: (key) => key.startsWith(prefix) && fits(key) };
   }
 }

@@ -7,6 +7,7 @@
  *   compacts a and b into c     a and b       c counts as read
  *   compacts a and b into c     a             b is read in place of c. At the next listing, c counts as read
  *   deletes rows: a becomes c   a             a gap, because the sinks have those rows
+ *   the same, and a vacuum      a lost file   a gap, because the lost file can be a
  */
 
 /** What the cursor says about a file. */
@@ -30,9 +31,18 @@ export interface Rewrites {
   readonly originals: Set<string>;
 }
 
+/** The cursor has files that the folder lacks. It has no paths, so each vacuumed file can be one of them. */
+export interface LostFiles {
+  /** The time of the newest file that was read. The source has seen all earlier commits. */
+  readonly newestMs: number;
+  /** False for a path that the source leaves out. */
+  readonly matches: (path: string) => boolean;
+}
+
 export interface Table {
   /** The files that the source has found, also the replaced ones. */
   readonly files: ReadonlyMap<string, Progress>;
+  readonly lost: LostFiles | undefined;
   readonly has: (path: string) => boolean;
   /** The newest first. */
   readonly commits: AsyncIterable<Commit>;
@@ -40,7 +50,7 @@ export interface Table {
 
 type Replacement = Pick<Commit, "added" | "removed">;
 
-/** `change` is the last commit that has deleted or changed rows which were read. */
+/** `change` is the last commit that has deleted or changed rows which can have been read. */
 export async function rewritesOf(
   table: Table,
 ): Promise<Rewrites & { readonly change: Commit | undefined }> {
@@ -49,14 +59,8 @@ export async function rewritesOf(
   /** For each copy, the files that it comes from. They are no copies. */
   const origins = new Map<string, readonly string[]>();
   const originsOf = (path: string) => origins.get(path) ?? [path];
-  const passed = commits.findLastIndex(({ added }) => added.some(isKnown));
-  let change: Commit | undefined;
-  for (const [at, commit] of commits.entries()) {
-    if (commit.changesData) {
-      const wasRead = commit.removed.flatMap(originsOf).some(isKnown);
-      if (wasRead && at > passed) change = commit;
-      continue;
-    }
+  for (const commit of commits) {
+    if (commit.changesData) continue;
     for (const { added, removed } of byFolder(commit)) {
       const from = [...new Set(removed.flatMap(originsOf))];
       if (added.some(isKnown) || !from.some(isKnown)) continue;
@@ -71,16 +75,45 @@ export async function rewritesOf(
     if (from.every((path) => files.get(path) === "read")) sent.push(...paths);
     else for (const path of from) originals.add(path);
   }
-  return { copies, sent, originals, change };
+  return { copies, sent, originals, change: lastChange(table, commits) };
+}
+
+function lastChange(
+  { files, lost }: Table,
+  commits: readonly Commit[],
+): Commit | undefined {
+  const isKnown = knownIn(files), copies = new Set<string>();
+  const passed = commits.findLastIndex(({ added }) => added.some(isKnown));
+  let change: Commit | undefined;
+  for (const [at, commit] of commits.entries()) {
+    const hasSentRows = (path: string): boolean =>
+      isKnown(path) || copies.has(path) ||
+      isAfterLastRead(commit, lost) && !files.has(path) && lost!.matches(path);
+    if (commit.changesData) {
+      if (at > passed && commit.removed.some(hasSentRows)) change = commit;
+      continue;
+    }
+    for (const { added, removed } of byFolder(commit)) {
+      if (removed.some(hasSentRows)) added.forEach((it) => copies.add(it));
+    }
+  }
+  return change;
+}
+
+function isAfterLastRead(commit: Commit, lost: LostFiles | undefined): boolean {
+  return commit.modifiedMs >= (lost?.newestMs ?? Infinity);
 }
 
 /** The commits since the last one that the source has begun, and since those of all unread files. The oldest is first. */
-async function openCommits({ files, has, commits }: Table): Promise<Commit[]> {
+async function openCommits(table: Table): Promise<Commit[]> {
+  const { files, lost, has, commits } = table;
   const isKnown = knownIn(files), open: Commit[] = [];
-  if (!files.keys().some(isKnown)) return open;
+  const hasKnown = files.keys().some(isKnown);
+  if (!hasKnown && !lost) return open;
   const sought = new Set(files.keys().filter((it) => has(it) && !isKnown(it)));
   let hasBegun = false;
   for await (const commit of commits) {
+    if (!hasKnown && !isAfterLastRead(commit, lost)) break;
     open.push(commit);
     hasBegun ||= commit.added.some(isKnown);
     const isSought = commit.added.filter((it) => sought.delete(it)).length > 0;

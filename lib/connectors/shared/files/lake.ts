@@ -10,6 +10,7 @@ import type { ReadGap } from "../contract/contract.ts";
 import { DeltaLog, type ListLog } from "./delta_log.ts";
 import {
   type Commit,
+  type LostFiles,
   type Progress,
   type Rewrites,
   rewritesOf,
@@ -131,14 +132,17 @@ export class Lake {
   /** Compares the logs with the cursor. `found` has each logged file of a listing, also the removed ones. */
   async rewrites(
     found: ReadonlyMap<string, Progress>,
+    lost: LostFiles | undefined,
   ): Promise<Rewrites & { readonly gaps: readonly ReadGap[] }> {
     const copies = new Set<string>(), originals = new Set<string>();
     const sent: string[] = [], gaps: ReadGap[] = [];
     const byRoot = Map.groupBy(found, ([it]) => this.#logsOver(it).at(-1)![0]);
-    for (const [root, own] of byRoot) {
-      const log = this.#tables.get(root)!.log!;
+    for (const [root, { log }] of this.#tables) {
+      if (!log) continue;
+      const own = byRoot.get(root) ?? [];
       const table = await rewritesOf({
         files: new Map(own.map(([path, it]) => [path.slice(root.length), it])),
+        lost: lost && { ...lost, matches: (it) => lost.matches(root + it) },
         has: (path) => !log.lacks(path),
         commits: log.commits(),
       });
@@ -249,7 +253,7 @@ function changeGap(root: string, { version, modifiedMs }: Commit): ReadGap {
     id: `delta ${crc32(root)} ${version} ${modifiedMs}`,
     what: `Commit ${version} of the Delta table ${
       quote(root || "./")
-    } deletes or changes rows that were read. The source sends no deletes, and would send the other rows of those files again`,
+    } deletes or changes rows that may have been read. The source sends no deletes, and would send the other rows of those files again`,
     wayOut: "For an exact copy, load the table again into an empty target",
     onGap: "stop",
   };

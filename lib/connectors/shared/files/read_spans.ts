@@ -86,6 +86,10 @@ export class ReadSpans {
     return this.#spans.at(-1)?.toMs ?? -1;
   }
 
+  get count(): number {
+    return this.#spans.reduce((sum, { count }) => sum + count, 0);
+  }
+
   /** False until the first listing has ended. Until then, `see` can take a new entry for a read one. */
   get isExact(): boolean {
     return this.#spans.every(({ hashes }) => hashes !== undefined);

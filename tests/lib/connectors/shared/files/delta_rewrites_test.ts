@@ -1,8 +1,5 @@
 import { assertEquals } from "@std/assert";
-import {
-  append,
-  Follower,
-} from "../../../../fixtures/drivers/file_follower.ts";
+import { Follower } from "../../../../fixtures/drivers/file_follower.ts";
 import { parquetOf } from "../../../../fixtures/formats/parquet_bytes.ts";
 import { inFolder } from "../../../../fixtures/process/in_folder.ts";
 
@@ -11,6 +8,7 @@ class Table {
   readonly #folder: string;
   #version = 0;
   #cursor = "";
+  options = {};
   gaps: string[] = [];
 
   constructor(folder: string) {
@@ -19,9 +17,13 @@ class Table {
   }
 
   async commit(removed: string[], added: string[], dataChange = true) {
+    const seconds = 1_700_000_000 + this.#version;
+    const write = (name: string, bytes: Uint8Array) => {
+      Deno.writeFileSync(`${this.#folder}/${name}`, bytes);
+      Deno.utimeSync(`${this.#folder}/${name}`, seconds, seconds);
+    };
     for (const name of added) {
-      const bytes = await parquetOf([...name].map((n) => ({ n })));
-      Deno.writeFileSync(`${this.#folder}/${name}.parquet`, bytes);
+      write(`${name}.parquet`, await parquetOf([...name].map((n) => ({ n }))));
     }
     const file = (name: string) => ({ path: `${name}.parquet`, dataChange });
     const actions = [
@@ -29,10 +31,8 @@ class Table {
       ...added.map((name) => ({ add: file(name) })),
     ];
     const name = `${this.#version++}`.padStart(20, "0");
-    append(
-      `${this.#folder}/_delta_log/${name}.json`,
-      actions.map((each) => JSON.stringify(each)).join("\n"),
-    );
+    const lines = actions.map((each) => JSON.stringify(each)).join("\n");
+    write(`_delta_log/${name}.json`, new TextEncoder().encode(lines));
   }
 
   vacuum(...names: string[]): void {
@@ -43,7 +43,8 @@ class Table {
 
   /** The rows of two passes after a restart. */
   async read(): Promise<string> {
-    using follower = new Follower(`${this.#folder}/*.parquet`, this.#cursor);
+    const path = `${this.#folder}/*.parquet`;
+    using follower = new Follower(path, this.#cursor, this.options);
     const rows = [...await follower.read(), ...await follower.read()];
     this.#cursor = follower.cursor;
     this.gaps = [
@@ -98,3 +99,37 @@ Deno.test("a delete in a Delta table is a gap only if its rows were read", () =>
     assertEquals([await table.read(), table.gaps], ["ac", ["stop Commit 4"]]);
     assertEquals([await table.read(), table.gaps], ["", []]);
   }));
+
+/**
+ * Steps, and the commit of the gap that the last read must give. `a>b` changes data, `a=b` compacts, `-a` is a
+ * vacuum, and `!` is a read.
+ */
+const vacuums: Readonly<Record<string, readonly [string, number?]>> = {
+  "some rows of a file": [">ab,c ! ab>a -ab", 1],
+  "a whole file": [">a,b ! a> -a", 1],
+  "all files": [">a ! a>b -a", 1],
+  "all rows": [">a ! a> -a", 1],
+  "a delete before newer rows": [">a >b ! b> >c -b", 2],
+  "a compacted file": [">a,b,c ! a,b=ab ab>b2 -a,b", 2],
+  "a compacted file with unread rows": [">a ! >b a,b=ab ab>b2 -b", 3],
+  "a delete before the first read": [">a,b b> -b !"],
+  "a delete of unread rows": [">a ! >b b> -b"],
+  "a delete that the source has passed": [">ab ab>a >c -ab ! a,c=ac -a,c"],
+  "a file that the source leaves out": [">a,b,x ! a,b=ab ! x> -a,b,x"],
+};
+
+for (const [name, [steps, version]] of Object.entries(vacuums)) {
+  Deno.test(`a vacuum of a Delta table neither hides nor makes a gap: ${name}`, () =>
+    inFolder(async (folder) => {
+      const table = new Table(folder);
+      table.options = { exclude: ["x.parquet"] };
+      for (const step of `${steps} !`.split(" ")) {
+        const [before, after] = step.split(/[>=-]/)
+          .map((names) => names.match(/\w+/g) ?? []);
+        if (step === "!") await table.read();
+        else if (step[0] === "-") table.vacuum(...after!);
+        else await table.commit(before!, after!, step.includes(">"));
+      }
+      assertEquals(table.gaps, version ? [`stop Commit ${version}`] : []);
+    }));
+}
