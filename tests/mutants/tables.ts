@@ -319,6 +319,20 @@ export const tableMutants: readonly Mutant[] = [
     "Boolean(",
   ),
   mutant(
+    "a new column repeats the overlap of a query",
+    changes,
+    "connectors/shared/sql/query/pass.ts",
+    "marks.former,",
+    "marks.hashes,",
+  ),
+  mutant(
+    "a query misses a value in a new column",
+    changes,
+    "connectors/shared/sql/query/row_buffer.ts",
+    "payload.bytes[cut + at] === byte",
+    "true",
+  ),
+  mutant(
     "ClickHouse drops a field of a tuple",
     clickHouse,
     "connectors/clickhouse/tuples.ts",

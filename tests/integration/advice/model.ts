@@ -6,7 +6,7 @@
  *   query, file   also the last version of a deleted row       each version that a run has seen
  *
  * A query and a file do not show a delete. A table with `replace` has the last export. A kill excuses a repeat.
- * So does a migration behind a query, because each row of its overlap then looks changed.
+ * So does a dropped column or a new type behind a query, because each row of its overlap then looks changed.
  * A source of changes copies its table again after some migrations. Each row of that time may then come once more.
  */
 import { assertEquals } from "@std/assert";

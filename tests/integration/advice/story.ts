@@ -81,7 +81,7 @@ export class Story implements AsyncDisposable {
       const statement = await this.#shop.change();
       statements.push(statement);
       this.diary.push(statement);
-      if (kind === "query" && statement.startsWith("alter")) {
+      if (kind === "query" && / (drop|type) /.test(statement)) {
         this.#model.mayRepeat = true;
       }
       if (keepsAll) this.#model.require(await this.#changedRows());

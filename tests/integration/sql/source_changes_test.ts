@@ -17,6 +17,7 @@ import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { mysqlMissing, MySqlServer } from "../../fixtures/servers/mysql.ts";
 import { postgresMissing } from "../../fixtures/servers/postgres.ts";
+import { Runs } from "../query/runs.ts";
 import { type Database, startSqlite } from "../replace/databases.ts";
 import { mysqlDatabase } from "../replace/mysql.ts";
 import { startPostgres } from "../replace/postgres.ts";
@@ -79,6 +80,27 @@ async function checkSink(db: Database, t: Deno.TestContext): Promise<void> {
     assertEquals(await rows("orders"), ["1 25 gift"]);
   });
 
+  await t.step("a query repeats no row for columns that are null", async () => {
+    await db.run("create table events (id int primary key, note text)");
+    await db.run("insert into events values (1, 'a'), (2, null), (3, 'c')");
+    const query = { query: "select * from events", cursor: "id", key: ["id"] };
+    await using runs = new Runs(db, query);
+    const idsAfter = async (...statements: string[]): Promise<number[]> => {
+      for (const statement of statements) await db.run(statement);
+      return await runs.ids();
+    };
+    assertEquals(await idsAfter(), [1, 2, 3]);
+    assertEquals(await idsAfter("alter table events add a int"), []);
+    const ids = await idsAfter(
+      "alter table events add b text",
+      "alter table events add größe int",
+      "update events set a = 1 where id = 1",
+      "update events set b = 'xy' where id = 3",
+      "insert into events (id) values (4)",
+    );
+    assertEquals([ids, await idsAfter()], [[1, 3, 4], []]);
+  });
+
   await t.step("a notice neither waits nor is a dead letter", async () => {
     await using sink = await open("orders");
     const notice = {
@@ -137,6 +159,19 @@ async function checkSink(db: Database, t: Deno.TestContext): Promise<void> {
       keyUpdate({ mail: "x" }, { mail: "y" }, { mail: "y", v: 2 }),
     ]);
     assertEquals(await rows("users"), ["A 2 kept", "x 5 newer", "y 2 null"]);
+  });
+
+  await t.step("with a version, keys that swap can be repeated", async () => {
+    await db.run("create table seats (id int primary key, v int, mine text)");
+    await db.run("insert into seats values (1, 0, 'a'), (2, 0, 'b')");
+    await using sink = await open("seats", { version: "v" });
+    const swap = [[1, 3], [2, 1], [3, 2]].map(([before, id], at) =>
+      keyUpdate({ id: before }, { id }, { id, v: at + 1 })
+    );
+    for (const first of [0, 0, 1, 2]) {
+      await sink.write(swap.slice(first));
+      assertEquals(await rows("seats"), ["1 2 b", "2 3 a"]);
+    }
   });
 
   await t.step("no change passes one that its columns refuse", async () => {
@@ -259,4 +294,15 @@ Deno.test("a query's row that its column refuses leaves no dead letter with old 
   await shop.run("update orders set total = 25, at = 2");
   await folder.once("--data-dir state");
   assertEquals(await report.rows("select * from t"), ["1 25 2"]);
+});
+
+Deno.test("a long overlap with equal rows is not repeated for a new column", async () => {
+  await using shop = await startSqlite();
+  await shop.run(`create table t as with recursive n(i) as
+    (select 0 union all select i + 1 from n where i < 9999) select i / 2 as id from n`);
+  const query = { query: "select * from t", cursor: "id", key: ["id"] };
+  await using runs = new Runs(shop, { ...query, overlap: 9_001 });
+  assertEquals((await runs.ids()).length, 10_000);
+  await shop.run("alter table t add note text");
+  assertEquals([await runs.ids(), await runs.ids()], [[], []]);
 });

@@ -100,7 +100,7 @@ export class Pass {
     const known = this.#known, start = this.#start, earlier = this.#earlier;
     const trail = this.#trail, rise = this.#rise, sent = this.#sent;
     const { end, unsent } = known.sort(
-      marks.hashes,
+      marks.former,
       marks.first,
       count,
       mayWait,

@@ -17,6 +17,8 @@ export interface Position {
   readonly endedMs?: number | undefined;
   /** A digest of the names of the columns for which the source has last gone back to the first row. */
   readonly refilled?: string | undefined;
+  /** With a cursor column: the number of columns that the rows of `spans` had. A stored cursor can lack it. */
+  readonly width?: number | undefined;
 }
 
 /** A floor that holds only after some transactions have ended. */
@@ -32,8 +34,8 @@ export function firstPosition(source: string): Position {
 /** `queryWords` reads the first member of the JSON. */
 export function cursorOf(position: Position): string {
   const { source, sent, floor, endedMs, pass, nextFloor, refilled } = position;
-  const spans = spansText(position.spans);
-  const rest = { floor, endedMs, pass, nextFloor, spans, refilled };
+  const spans = spansText(position.spans), { width } = position;
+  const rest = { floor, endedMs, pass, nextFloor, spans, refilled, width };
   return `query:${source}:${sent}:${JSON.stringify(rest)}`;
 }
 

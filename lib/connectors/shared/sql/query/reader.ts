@@ -133,6 +133,7 @@ export class QueryReader implements Reader {
       ? this.#newRows(
         session,
         await this.#newColumns.follow(session, names, from, start.cursor),
+        names,
       )
       : this.#allRows(session, from, until !== undefined && !isReread);
     const end = yield* whileHeld(
@@ -198,7 +199,11 @@ export class QueryReader implements Reader {
   }
 
   /** Sends the rows below the new floor, those of the overlap, and those without a cursor value. */
-  async *#newRows(session: QuerySession, stored: Position): Events {
+  async *#newRows(
+    session: QuerySession,
+    stored: Position,
+    names: readonly string[],
+  ): Events {
     const options = this.#options, column = session.column(options.cursor!);
     const overlap = await overlapOf(session, options);
     const from = overlap && "ms" in overlap
@@ -212,7 +217,11 @@ export class QueryReader implements Reader {
         "A transaction stays open, so the overlap of the query grows until it ends",
       );
     }
-    const pass = await this.#passFrom(session, { ...from, nextFloor });
+    const pass = await this.#passFrom(session, {
+      ...from,
+      nextFloor,
+      width: names.length,
+    }, names.slice(from.width ?? Infinity));
     const order = orderOf(session, options);
     const rest = (floor?: string) =>
       `where ${fromFloor(session, column, floor)}`;
@@ -248,7 +257,11 @@ export class QueryReader implements Reader {
     return { ...firstPosition(source), sent };
   }
 
-  async #passFrom(session: QuerySession, start: Position): Promise<Pass> {
+  async #passFrom(
+    session: QuerySession,
+    start: Position,
+    added: readonly string[] = [],
+  ): Promise<Pass> {
     const stage = this.#stage, { pass } = start;
     const keyHead = sourceKey(stage, `0/query:${pass ?? ""}:`);
     return new Pass(start, {
@@ -257,6 +270,7 @@ export class QueryReader implements Reader {
         keyHead,
         pass !== undefined,
         await JsonNulls.of(stage),
+        added,
       ),
       spansMax: pass ? queryResultSpansMax : querySpansMax,
       announce: async (type) => {

@@ -1,6 +1,8 @@
 /**
  * The rows of a pass that are read and not yet sent. Each row gets its hash and its idempotency key here.
  * A key depends on the content of its row, so no sink takes another row for a repeat.
+ *
+ * If the result has got the column `b`, the row {"a":1,"b":null} says nothing new. So its former hash is that of {"a":1}.
  */
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { BatchBuilder } from "../../../../core/records/batch_builder.ts";
@@ -17,12 +19,16 @@ const columns = ["idempotencyKey", "key", "payload", "fields"] as const;
 /** What the cursors of some rows are made of. It has no payloads. */
 export class RowMarks {
   readonly hashes: RowHashes = new RowHashes();
+  /** The hashes by which an earlier pass knows the rows. */
+  readonly former: RowHashes;
   readonly cursors: ByteWriter = new ByteWriter();
   /** The start of each value in `cursors`, and the end of the last. */
   readonly borders: number[] = [0];
 
   /** `first` is the number of the first row in its pass. */
-  constructor(readonly first: number) {}
+  constructor(readonly first: number, hasNewColumns: boolean) {
+    this.former = hasNewColumns ? new RowHashes() : this.hashes;
+  }
 
   /** Ends a row whose value is in `cursors`. */
   end(low: number, high: number): void {
@@ -52,9 +58,12 @@ export class RowMarks {
 
 export class RowBuffer implements RowWriter {
   batch: BatchBuilder = new BatchBuilder();
-  marks: RowMarks = new RowMarks(0);
+  marks: RowMarks;
   readonly #keyHead: ByteWriter;
   readonly #isNumbered: boolean;
+  /** The end of a row that has null in each new column. */
+  readonly #emptyEnd: ByteWriter | undefined;
+  readonly #formerRow = new ByteWriter();
   readonly #hash = new RowHash();
   /** The hash of the previous row, and how often that row was repeated. */
   #lastLow = 0;
@@ -66,7 +75,11 @@ export class RowBuffer implements RowWriter {
     keyHead: Uint8Array,
     isNumbered: boolean,
     readonly jsonNulls: JsonNulls,
+    newColumns: readonly string[] = [],
   ) {
+    const nulls = newColumns.map((name) => `,${JSON.stringify(name)}:null`);
+    if (nulls[0]) this.#emptyEnd = new ByteWriter().text(`${nulls.join("")}}`);
+    this.marks = new RowMarks(0, !!this.#emptyEnd);
     this.#keyHead = new ByteWriter().raw(keyHead);
     this.#isNumbered = isNumbered;
   }
@@ -89,24 +102,41 @@ export class RowBuffer implements RowWriter {
     else hash.take(batch.key, borders[4 * count + 1]!).write(key);
     const nulls = this.jsonNulls.take();
     if (nulls) batch.fields.raw(nulls);
+    if (this.#emptyEnd) this.#addFormer(this.#emptyEnd.written, !!nulls);
     batch.end();
   }
 
   /** Removes the rows before `end`, and returns those with the indexes `wanted` as a batch. */
   take(end: number, wanted: readonly number[]): BatchBuilder {
-    const { batch, marks } = this, { hashes, cursors, borders } = marks;
+    const { batch, marks } = this, { hashes, former, cursors, borders } = marks;
     this.batch = new BatchBuilder();
-    this.marks = new RowMarks(marks.first + end);
+    this.marks = new RowMarks(marks.first + end, !!this.#emptyEnd);
     if (wanted.length === batch.count) return batch;
     for (let i = end; i < batch.count; i++) {
       copyRecord(this.batch, batch, i);
       this.cursors.range(cursors.view, borders[i]!, borders[i + 1]!);
       this.marks.end(hashes.low(i), hashes.high(i));
+      if (this.#emptyEnd) this.marks.former.add(former.low(i), former.high(i));
     }
     const taken = new BatchBuilder();
     for (const i of wanted) copyRecord(taken, batch, i);
     batch.release();
     return taken;
+  }
+
+  /** A JSON column can hold the document null, which is a value. */
+  #addFormer(emptyEnd: Uint8Array, hasJsonNulls: boolean): void {
+    const { payload, borders, count } = this.batch, row = this.#formerRow;
+    const start = borders[4 * count + 2]!;
+    const cut = payload.length - emptyEnd.length;
+    const isEmpty = !hasJsonNulls && cut > start &&
+      emptyEnd.every((byte, at) => payload.bytes[cut + at] === byte);
+    row.length = 0;
+    if (isEmpty) row.range(payload.view, start, cut).text("}");
+    else row.range(payload.view, start, payload.length);
+    const hash = this.#hash.take(row, 0);
+    if (this.#repeats > 0) hash.mix(this.#repeats);
+    this.marks.former.add(hash.low, hash.high);
   }
 
   /** If the option `key` is not unique, equal rows follow each other. Each of them counts. */

@@ -17,6 +17,11 @@ Deno.test("a query's cursor keeps its stored form", () => {
     spans: [{ count: 1, firstLow: 1, firstHigh: 2, low: 1, high: 2 }],
   };
   assertEquals([positionIn(cursor), cursorOf(position)], [position, cursor]);
+  const wide = cursor.replace(/}$/, ',"width":3}');
+  assertEquals([positionIn(wide)?.width, cursorOf(positionIn(wide)!)], [
+    3,
+    wide,
+  ]);
   assertEquals(positionIn("function:1:query:"), undefined);
 });
 
