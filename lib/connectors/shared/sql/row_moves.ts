@@ -1,6 +1,7 @@
 /**
  * Gives a row the new key of its source, before the record's insert updates it. So the row keeps the columns that
  * only the table has. If a row has the new key already, as after a repeat, that row stays and the old one goes.
+ * Without a version, no table shows a repeat. So a repeated swap of two keys swaps those columns again.
  */
 import { keyUpdateOf, oldValuesOf, unmovedRow } from "../sink/key_updates.ts";
 import { Cells } from "./cells.ts";
