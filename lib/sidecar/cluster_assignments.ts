@@ -54,6 +54,8 @@ export interface ClusterAssignmentsParts {
   readonly registration: () => MessageInit<RegisterSidecarRequest>;
   /** Called when assignments or services may have changed. */
   readonly onChange: () => void;
+  /** Called when a backup was restored, and when the sidecar first hears of an earlier restore. */
+  readonly onRestore: () => void;
   /** The status of the sidecar, as last checked. */
   readonly state: () => SidecarState;
   /**
@@ -76,6 +78,7 @@ export class ClusterAssignments {
   /** The same for all attempts, so that a late one is not mistaken for another sidecar. */
   #requestId = newRequestId();
   #versions: { readonly [pipelineId: string]: bigint } = {};
+  #restoredAt = 0n;
   #draining = false;
   /** The data of the registration. All its attempts must send the same. */
   #sent: MessageInit<RegisterSidecarRequest> | undefined;
@@ -242,13 +245,17 @@ export class ClusterAssignments {
 
   /** One answer can change several readers of a source, and where that source belongs. */
   #take(
-    { directory, routerSources }: Pick<
+    { directory, routerSources, restoredAt }: Pick<
       HeartbeatResponse,
-      "directory" | "routerSources"
+      "directory" | "routerSources" | "restoredAt"
     >,
     assign: () => void,
   ): void {
-    const { assigned, onChange } = this.#parts;
+    const { assigned, onChange, onRestore } = this.#parts;
+    if (restoredAt > 0n && restoredAt !== this.#restoredAt) {
+      this.#restoredAt = restoredAt;
+      onRestore();
+    }
     assigned.inOneStep(() => {
       assigned.routerSources = routerSources?.serviceNames ?? [];
       assigned.withPods(directory, assign);
@@ -297,7 +304,8 @@ export class ClusterAssignments {
       log.debug("Watch of assignments ended", {
         reason: messageOf(error),
       });
-      if (isReplaced(error)) this.nudge();
+      // A restore aborts the watch.
+      if (isReplaced(error) || hasCode(error, Code.Aborted)) this.nudge();
     }
   }
 

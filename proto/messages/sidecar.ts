@@ -339,6 +339,8 @@ export interface RegisterSidecarResponse {
   directory?: PodDirectory | undefined;
   /** Absent: there are none. */
   routerSources?: RouterSources | undefined;
+  /** Differs for each restore of a backup. 0: this router knows of none. */
+  restoredAt: bigint;
 }
 
 /** Health of a local service. */
@@ -419,6 +421,8 @@ export interface HeartbeatResponse {
   directory?: PodDirectory | undefined;
   /** Absent: there are none. */
   routerSources?: RouterSources | undefined;
+  /** Differs for each restore of a backup. 0: this router knows of none. */
+  restoredAt: bigint;
 }
 
 /**

@@ -808,4 +808,40 @@ export const recordMutants: readonly Mutant[] = [{
     from: "retries!.rememberSettled();",
     to: "void retries;",
   }],
+}, {
+  name: "resets: a sidecar drops a resend after a restore",
+  job: "integration/producers/resends",
+  filter: "a sidecar",
+  edits: [{
+    file: "lib/sidecar/cluster_assignments.ts",
+    from: "      onRestore();",
+    to: "      void onRestore;",
+  }],
+}, {
+  name: "resets: a buffer drops what its source sends after a reset",
+  job: "integration/buffer/resets",
+  filter: "after each reset",
+  edits: [{
+    file: "lib/connectors/shared/buffer/unpacker.ts",
+    from: "let checksum = mark | 0;",
+    to: "let checksum = mark & 0;",
+  }],
+}, {
+  name: "resets: a buffer drops a resend after a restore",
+  job: "integration/buffer/resets",
+  filter: "after a restore",
+  edits: [{
+    file: "lib/core/cluster/state/state.ts",
+    from: "      this.#restoredAt = this.#commands;\n",
+    to: "",
+  }],
+}, {
+  name: "resets: a buffer drops the resend of a record that was in flight",
+  job: "integration/buffer/resets",
+  filter: "in flight",
+  edits: [{
+    file: "lib/core/flow/calls/reset_mark.ts",
+    from: "return 2 ** 32 + Math.floor(random() * 2 ** 32);",
+    to: "void random;",
+  }],
 }];

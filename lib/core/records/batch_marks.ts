@@ -1,6 +1,6 @@
 /**
  * `SourceClient` marks the id of a batch with what it knows of the records, as in "7~series3~drawn". A router that
- * ignores the marks only returns the id in its acks.
+ * ignores the marks only returns the id in its acks. The router marks a write to a buffer alike.
  */
 
 export interface BatchMarks {
@@ -37,4 +37,14 @@ export function seriesOf(batchId: string): number | undefined {
   if (at < 0) return undefined;
   const series = parseInt(batchId.slice(at + seriesMark.length));
   return Number.isNaN(series) ? undefined : series;
+}
+
+/** The id of a write to a buffer. `mark` is that of `resetMarkOf`. */
+export function withResetMark(batchId: string, mark: number): string {
+  return mark === 0 ? batchId : `${batchId}~reset${mark}`;
+}
+
+/** The digits of that mark. Empty if there is none. */
+export function resetMarkIn(batchId: string): string {
+  return /~reset(\d+)$/.exec(batchId)?.[1] ?? "";
 }

@@ -156,6 +156,7 @@ export async function startRecords(
     offsets: {
       committed: (...partition) => state.position(...partition),
       heldPartitions: () => state.partitionHolds.size,
+      latestReset: (sourceId) => state.latestReset(sourceId),
       commit: (positions) => pulls.commit(positions),
     },
     targetKeyOf: (pipelineId, stage) => targetKeyOf(state, pipelineId, stage),

@@ -3,9 +3,14 @@
  * Method: a sink that keeps each repeat holds the first attempt until its caller has left.
  */
 import { assertEquals, assertRejects } from "@std/assert";
-import { BackupClient } from "@conveyor/grpc";
+import { BackupClient, Sidecar } from "@conveyor/grpc";
+import { serveSink } from "@conveyor/grpc/connector";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { numbers, RouterSetup } from "../../fixtures/routers/router_setup.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../../fixtures/routers/router_setup.ts";
 import { eventCaller } from "../../fixtures/services/event_caller.ts";
 import { until } from "../../fixtures/time/until.ts";
 
@@ -116,3 +121,45 @@ for (const [name, open] of Object.entries(callers)) {
     await resendAfter("reset", () => checkpoints.resetOffset("numbers", 0n));
   });
 }
+
+Deno.test("a sidecar delivers a resend after a restore", async () => {
+  await using setup = await RouterSetup.start();
+  const admin = await setup.admin();
+  const backups = setup.own(await BackupClient.connect(setup.url));
+  const stored: string[] = [];
+  const hold = Promise.withResolvers<void>();
+  const { url } = setup.ownDialed(
+    await serveSink(async ({ payload }) => {
+      stored.push(new TextDecoder().decode(payload));
+      await hold.promise;
+    }, { address: "127.0.0.1:0", signals: false }),
+  );
+  const sidecar = new Sidecar({
+    sidecarId: "pod",
+    routers: setup.url,
+    grpcAddr: "127.0.0.1:0",
+    services: [
+      { name: "numbers", type: "source" },
+      { name: "store", type: "sink", url },
+    ],
+  });
+  await admin.createPipeline(line("store"));
+  const { grpc } = await setup.own(sidecar).start();
+  const caller = setup.own(await eventCaller(`http://${grpc}`));
+  const send = (text: string, timeoutMs = 60_000) =>
+    caller.push({ text, idempotencyKey: "a" }, timeoutMs);
+  // The backup has the sidecar's registration, so that stays valid.
+  await backups.create("one");
+
+  const leave = () => assertRejects(() => send("1", 200));
+  await until(async () => await leave() && stored.length > 0);
+  await leave();
+  hold.resolve();
+  await send("2");
+  await send("1");
+  assertEquals(stored, ["1", "2"]);
+  await backups.restore("one");
+  // The sidecar hears of the restore a moment after its caller.
+  await until(async () => await send("1").then(() => stored.length > 2));
+  assertEquals(stored, ["1", "2", "1"]);
+});

@@ -59,6 +59,7 @@ async function coordinated(
       sidecarEndpoint: "http://127.0.0.1:9091",
     }),
     onChange: () => {},
+    onRestore: () => {},
     state: () => ({}),
     replaced: () => {},
     heartbeatIntervalMs: 5,

@@ -1,5 +1,6 @@
 /**
  * The stored form of both buffers. A message is a serialized RecordBatch with records of one partition.
+ * Its `batch_id` is the reset mark of its write, and is absent without one. It comes first.
  * Later versions must read these messages and choose the same partitions.
  */
 import { FieldReader, varintSize } from "../../../../proto/field_reader.ts";
@@ -7,15 +8,20 @@ import { RecordView } from "../../../../proto/record_view.ts";
 import { WireError } from "../../../../proto/wire.ts";
 import { takeBytes } from "../../../base/byte_pool.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
+import { resetMarkIn } from "../../../core/records/batch_marks.ts";
 import type { BatchView } from "../../../core/records/batch_view.ts";
 import { ByteWriter } from "../../../core/records/byte_writer.ts";
 import { hashOfNames } from "../../../core/flow/lineage.ts";
 import { bufferMessageRecords } from "./limits.ts";
 
+/** RecordBatch.batch_id */
+export const markTag = 0x0a;
 /** RecordBatch.records */
 export const recordTag = 0x12;
 /** Record.id */
 export const idTag = 0x0a;
+
+const decoder = new TextDecoder();
 
 export interface Packed {
   /** The indexes of its records in the batch. */
@@ -30,9 +36,9 @@ export function* pack(
   share: readonly number[],
   bytesMax: number,
 ): Generator<Packed> {
-  const { starts, ends } = batch.records;
+  const { starts, ends } = batch.records, mark = markOf(batch);
   for (let from = 0, to = 0; from < share.length; from = to) {
-    let size = 0;
+    let size = mark === "" ? 0 : 2 + mark.length;
     for (; to < share.length && to - from < bufferMessageRecords; to++) {
       const length = ends[share[to]!]! - starts[share[to]!]!;
       const larger = size + 1 + varintSize(length) + length;
@@ -40,8 +46,16 @@ export function* pack(
       size = larger;
     }
     const indexes = share.slice(from, to);
-    yield { indexes, bytes: joined(batch, indexes, size) };
+    yield { indexes, bytes: joined(batch, indexes, size, mark) };
   }
+}
+
+function markOf({ bytes }: BatchView): string {
+  const reader = new FieldReader(bytes);
+  if (bytes[0] !== markTag || !reader.next(markTag)) return "";
+  return resetMarkIn(
+    decoder.decode(bytes.subarray(reader.pos, reader.valueEnd)),
+  );
 }
 
 /** Records that follow each other are not copied. */
@@ -49,13 +63,15 @@ function joined(
   { bytes, view, records: { starts, ends } }: BatchView,
   indexes: readonly number[],
   size: number,
+  mark: string,
 ): Uint8Array {
   const first = indexes[0]!, end = ends[indexes.at(-1)!]!;
   const start = starts[first]! - varintSize(ends[first]! - starts[first]!) - 1;
-  if (end - start === size && bytes[start] === recordTag) {
+  if (mark === "" && end - start === size && bytes[start] === recordTag) {
     return bytes.subarray(start, end);
   }
   const out = new ByteWriter(takeBytes(size));
+  if (mark !== "") out.byte(markTag).byte(mark.length).text(mark);
   for (const i of indexes) {
     out.byte(recordTag).varint(ends[i]! - starts[i]!)
       .range(view, starts[i]!, ends[i]!);

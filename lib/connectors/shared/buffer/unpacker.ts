@@ -7,7 +7,7 @@ import type { BatchBuilder } from "../../../core/records/batch_builder.ts";
 import { BatchView } from "../../../core/records/batch_view.ts";
 import type { BufferOptions } from "../contract/definition.ts";
 import { bufferRepeatKeys } from "./limits.ts";
-import { idTag, recordTag } from "./messages.ts";
+import { idTag, markTag, recordTag } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
 
 /** The fields of a Record. The reader gives a record a new id and a new ingestion time. */
@@ -43,8 +43,11 @@ export class Unpacker {
   ): number[] {
     const reader = new FieldReader(message), indexes: number[] = [];
     const withIds = this.#addsIds ? new BatchView(message) : undefined;
+    const mark = message[0] === markTag
+      ? crc32cIn(reader.view, 0, 2 + message[1]!)
+      : 0;
     for (let i = 0; reader.next(recordTag); i++) {
-      if (!this.#append(batch, reader, i < from, atMs)) continue;
+      if (!this.#append(batch, reader, i < from, atMs, mark)) continue;
       indexes.push(i);
       if (withIds) batch.add({ metadata: idMetadata(withIds.id(i)) });
       else batch.end();
@@ -58,14 +61,15 @@ export class Unpacker {
     reader: FieldReader,
     isSettled: boolean,
     atMs: number,
+    mark: number,
   ): boolean {
     const { view, valueEnd: end } = reader, { fields } = batch;
     const fieldsBefore = fields.length;
     let once = 0, onceEnd = 0;
     let key = 0, keyEnd = 0;
     let payload = 0, payloadEnd = 0;
-    // A sum does not depend on the order of the metadata.
-    let checksum = 0;
+    // A sum does not depend on the order of the metadata. With another reset mark, a record is no repeat.
+    let checksum = mark | 0;
     while (reader.pos < end) {
       const start = reader.pos;
       const tag = reader.field();

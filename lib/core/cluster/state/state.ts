@@ -62,10 +62,16 @@ export class State {
   readonly oldestLevel: number = oldestLevel;
   /** Each snapshot begins a new epoch. Data of an earlier epoch is copied before it is changed. */
   #epoch = 0;
+  #restoredAt = 0;
 
   /** Tests use `level` to simulate another version. */
   constructor(level: number = commandLevel) {
     this.level = level;
+  }
+
+  /** The number of the latest restore that this process has applied, or 0. No snapshot has it. Later epochs of resets are higher. */
+  get restoredAt(): number {
+    return this.#restoredAt;
   }
 
   get pipelines(): PipelinesView {
@@ -89,6 +95,12 @@ export class State {
     return offset === undefined && held === undefined
       ? undefined
       : { offset, hold: held?.hold, epoch: held?.epoch ?? 0 };
+  }
+
+  /** The latest epoch of a source, or `restoredAt` if that is higher. */
+  latestReset(sourceId: string): number {
+    return this.partitionHolds.list(sourceId)
+      .reduce((latest, { epoch }) => Math.max(latest, epoch), this.#restoredAt);
   }
 
   /** The holds that limit offsets of sources, and the epochs of resets. */
@@ -192,6 +204,7 @@ export class State {
       tables.nodes.dealsEvenly = this.#tables.nodes.dealsEvenly;
       // Numbers are never used twice, because generations must rise forever.
       this.#replace({ tables, commands: Math.max(commands, index) });
+      this.#restoredAt = this.#commands;
     }
     return {
       answer: encodeAnswer(outcome.answer),

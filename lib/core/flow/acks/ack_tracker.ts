@@ -160,6 +160,11 @@ export class AckTracker implements EntryOwner {
       this.#batches[this.#batchOf[slot]!]!.account!;
   }
 
+  /** Undefined for a replayed dead letter. */
+  windowOf(slot: number): PartitionWindow | undefined {
+    return this.#windowOf[slot];
+  }
+
   rewoundOf(slot: number): InboundBatch["rewound"] {
     return this.#batches[this.#batchOf[slot]!]!.rewound;
   }

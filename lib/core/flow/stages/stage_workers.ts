@@ -1,7 +1,9 @@
 /** Makes the parts of a stage that depend on its kind. */
+import { writerSuffix } from "../../topology/buffer_stages.ts";
 import { cachedIn, type IsCached, LookupCache } from "../calls/lookup_cache.ts";
 import { LookupCall } from "../calls/lookup_call.ts";
 import { RelayCall } from "../calls/relay_call.ts";
+import { resetMarkOf } from "../calls/reset_mark.ts";
 import { SinkCall } from "../calls/sink_call.ts";
 import type { PlanCall } from "../calls/stage_call.ts";
 import { TransformCall } from "../calls/transform_call.ts";
@@ -62,13 +64,18 @@ export function workersOf(stage: LaneStage): Workers {
       return serve(
         stage,
         "sink",
-        (...call) =>
+        (batch, positions, instance) =>
           new SinkCall(
             stage.settings as typeof settings,
             hash,
             views,
             tracker,
-            ...call,
+            batch,
+            positions,
+            instance,
+            settings.id.endsWith(writerSuffix)
+              ? resetMarkOf(context, batch.slotsOf(positions))
+              : 0,
           ),
       );
     case "relay": {

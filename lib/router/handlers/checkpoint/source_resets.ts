@@ -17,7 +17,7 @@ import { firstNumber } from "../../../sdk/cursors/cursor_store.ts";
 import {
   connectorOf,
   findTime,
-  moveWarnings,
+  futureWarning,
   sinceOf,
 } from "../../hosting/stages/find_time.ts";
 import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
@@ -131,7 +131,7 @@ export class SourceResets {
     const places = partitions.map((
       each,
     ) => [each, wordsOf(cursors.get(each)!) ?? `at ${time}`]);
-    const warnings = [warning, ...moveWarnings(state, request)]
+    const warnings = [warning, futureWarning(time)]
       .filter((each) => each !== undefined);
     return { cursors: Object.fromEntries(places), warnings };
   }

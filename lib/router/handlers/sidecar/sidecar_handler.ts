@@ -115,6 +115,7 @@ export class SidecarHandler {
         ]),
       ),
       leaseTtl: durationOf(leaseTtlMs),
+      restoredAt: BigInt(this.#replicated.state.restoredAt),
       registeredAt: isEntered ? timestampOf(entered.registeredAtMs) : undefined,
     };
   }
@@ -163,6 +164,7 @@ export class SidecarHandler {
         acknowledged: true,
         commands,
         versions,
+        restoredAt: BigInt(state.restoredAt),
         ...rest,
         ...directory && { directory },
       };

@@ -16,13 +16,11 @@ import { hostedName } from "../../../core/cluster/state/pipeline_outline.ts";
 import type { State } from "../../../core/cluster/state/state.ts";
 import { hostedStages } from "../../../pipelines/plan/hosted_stages.ts";
 import type { Plan } from "../../../pipelines/plan/plan.ts";
-import { shownId } from "../../../pipelines/plan/shown_ids.ts";
 import { hostedPlans } from "../../../pipelines/plan/stored_plan.ts";
 import { readerSuffix } from "../../../core/topology/buffer_stages.ts";
 import { placedStep } from "../placement/placed_step.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { cursorPartitions, storedCursor } from "./start_cursors.ts";
-import { shellWord } from "../../../base/option_words.ts";
 import { keepsSettled } from "../../../pipelines/plan/checks/rewind_checks.ts";
 
 export interface FoundTime {
@@ -89,15 +87,6 @@ export async function findTime(
   return { cursors: new Map(cursors), warning: found.warning };
 }
 
-/** The warnings for a reset that moves a source to a valid time, and may skip records. */
-export function moveWarnings(
-  state: State,
-  { sourceId, time }: ResetSourceToTimeRequest,
-): readonly (string | undefined)[] {
-  const source = connectorOf(state, sourceId);
-  return [futureWarning(time), source && bufferWarning(source.plan)];
-}
-
 /** The time at which a source without a cursor starts, if its options name one. */
 export function sinceOf(state: State, sourceId: string): string | undefined {
   const source = connectorOf(state, sourceId);
@@ -121,18 +110,7 @@ export function connectorOf(
   }
 }
 
-function futureWarning(time: string): string | undefined {
+export function futureWarning(time: string): string | undefined {
   if (startMsOf(time)! <= systemClock.nowMs()) return undefined;
   return `${time} is in the future. The source skips its unread records, and reads each new one without waiting for that time`;
-}
-
-/** A buffer remembers keys only while its pipeline runs. */
-function bufferWarning(
-  { config }: Plan,
-): string | undefined {
-  if (!config.buffer || !config.enabled) return undefined;
-  const id = shownId(config);
-  return `The buffer drops the repeats of records that it got in the last two minutes. To deliver those too, run "conveyor disable ${
-    shellWord(id)
-  } --drain", this reset, and "conveyor enable ${shellWord(id)}"`;
 }

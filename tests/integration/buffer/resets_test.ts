@@ -1,0 +1,89 @@
+/**
+ * Goal: a buffer takes no record for a repeat that its source sends again after a reset or a restore.
+ * Method: sinks that keep each repeat. A last record shows that nothing more comes.
+ */
+import { assertEquals } from "@std/assert";
+import { SourceClient } from "@conveyor/grpc";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { TwoSinks } from "../../fixtures/routers/two_sinks.ts";
+import { until } from "../../fixtures/time/until.ts";
+
+const buffer = { disk: {} };
+
+async function run(router: EmbeddedRouter, line: string): Promise<void> {
+  const { code, stderr } = await router.ctl(...line.split(" "));
+  assertEquals(code, 0, stderr);
+}
+
+/** A new producer sends these orders as fresh events. */
+async function send(router: EmbeddedRouter, ...orders: number[]) {
+  await using source = await SourceClient.connect(router.url, "orders");
+  await source.push(
+    orders.map((n) => ({ id: { idempotencyKey: `order-${n}` }, json: { n } })),
+  );
+}
+
+/** A producer sends the orders from 1 to `last` of its log. */
+async function sendLog(router: EmbeddedRouter, last: number) {
+  const options = { replays: true };
+  await using source = await SourceClient.connect(
+    router.url,
+    "orders",
+    options,
+  );
+  for (let n = 1; n <= last; n++) {
+    await source.push({ id: { sequenceNumber: BigInt(n) }, json: { n } });
+  }
+  // This stores the offset, which a reset needs.
+  await source.resumePositions();
+}
+
+Deno.test("a buffer delivers a producer's log again after each reset, and still drops a retry", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await shop.apply({ source: "orders" }, { buffer });
+  await sendLog(router, 2);
+  for (const last of [3, 4]) {
+    await run(router, "offsets reset orders --to earliest --yes");
+    await sendLog(router, last);
+  }
+  await send(router, 5);
+  await send(router, 5, 6);
+  const [mail] = await shop.mended(6);
+  assertEquals(mail, [1, 2, 1, 2, 3, 1, 2, 3, 4, 5, 6]);
+});
+
+Deno.test("a buffer delivers a resend after a restore", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await shop.apply({ source: "orders" }, { buffer: { disk: { keep: "1h" } } });
+  await send(router, 1);
+  await shop.mended(1);
+  await run(router, "backup create one");
+  await send(router, 2, 3);
+  await shop.mended(3);
+  await run(router, "backup restore one");
+  await until(() => send(router, 2).then(() => true, () => false));
+  await send(router, 4);
+  const [mail] = await shop.mended(4);
+  // The buffer goes back too, to the cursor that the backup has.
+  assertEquals(mail!.slice(-3), [3, 2, 4]);
+});
+
+Deno.test("a buffer delivers a file again whose records were in flight at the reset", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await shop.apply(shop.file(), { buffer });
+  shop.put(1);
+  await shop.mended(1);
+  await shop.apply(shop.file(), { buffer: { disk: { drain: true } } });
+  shop.put(1);
+  await until(async () =>
+    (await router.stage("shop", "in.to-buffer"))?.recordsBuffered === 1n
+  );
+  await run(router, "offsets reset shop/in --to earliest --yes");
+  await shop.apply(shop.file(), { buffer });
+  shop.put(1);
+  const [mail] = await shop.mended(3);
+  assertEquals(mail, [1, 2, 1, 2, 3]);
+});
