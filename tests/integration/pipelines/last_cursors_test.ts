@@ -28,9 +28,6 @@ function failingSaves() {
   return saves;
 }
 
-/** The router stops without a drain, and a timer can outlast that stop. */
-const unchecked = { sanitizeOps: false };
-
 const steps = {
   "a pause": async (router: EmbeddedRouter, { id }: TwoSinks) => {
     assertEquals((await router.ctl("disable", id)).code, 0);
@@ -42,7 +39,6 @@ const steps = {
 for (const [name, step] of Object.entries(steps)) {
   Deno.test(
     `${name} repeats nothing if saves of the last cursor time out`,
-    unchecked,
     async () => {
       using saves = failingSaves();
       await using router = await EmbeddedRouter.start();
