@@ -144,9 +144,9 @@ export const pullMutants: readonly Mutant[] = [{
   job: "integration/pipelines/last_cursors",
   filter: "a pause",
   edits: [{
-    file: "lib/router/hosting/stages/remote_driver.ts",
-    from: "await storeLastCursor(request, saveAgain, closing);",
-    to: "",
+    file: "lib/sdk/cursors/cursor_read.ts",
+    from: "while (this.#isStalled && !signal.aborted) {",
+    to: "while (false) {",
   }],
 }, {
   name: "pulls: the end of a read overtakes its last acks",

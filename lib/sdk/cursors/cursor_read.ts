@@ -6,7 +6,7 @@
 import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
-import { pause } from "../../base/pause.ts";
+import { pause, withTimeout } from "../../base/pause.ts";
 import {
   onBeat,
   type Scheduler,
@@ -21,7 +21,7 @@ import {
   numberAfter,
   type SavedCursor,
 } from "./cursor_store.ts";
-import { cursorNumbers, cursorSaveMs } from "./limits.ts";
+import { cursorNumbers, cursorSaveMs, lastCursorMs } from "./limits.ts";
 import type { Rewind } from "./rewind.ts";
 
 /** Time for the cluster to store a cursor. Then the read waits for that, so that a fault repeats no more records. */
@@ -243,12 +243,26 @@ export class CursorRead {
     await this.#saving;
   }
 
-  /** After `close`, starts another save if the cluster has not answered the last one. Returns false if none is needed, or none can help. */
-  saveAgain(): boolean {
+  /**
+   * After `close`, saves the cursor again through a stall or an election. Each save is a usual one, which yields to a
+   * reset, a restore and a later read. Resolves with false if `lastCursorMs` or `leaving` has ended these saves.
+   */
+  outlastStall(leaving: AbortSignal): Promise<boolean> {
+    return withTimeout(lastCursorMs, async (late) => {
+      const signal = AbortSignal.any([leaving, late]);
+      while (this.#isStalled && !signal.aborted) {
+        this.#saveSoon();
+        await abortable(this.#saving!, signal).catch(() => {});
+        if (this.#isStalled) await pause(cursorSaveMs, signal);
+      }
+      return !this.#isStalled;
+    });
+  }
+
+  /** True if the cursor is not stored, and another save can help. */
+  get #isStalled(): boolean {
     const code = this.#failure?.code ?? Code.Unavailable;
-    if (!this.#isUnsaved || !passingCodes.includes(code)) return false;
-    this.#saveSoon();
-    return true;
+    return this.#isUnsaved && passingCodes.includes(code);
   }
 
   async #reserve(): Promise<void> {

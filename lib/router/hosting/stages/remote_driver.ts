@@ -33,7 +33,7 @@ import type {
   RouterCalls,
   SteadyLag,
 } from "../worker/worker_calls.ts";
-import { cursorTimeoutMs } from "../../../sdk/cursors/limits.ts";
+import { cursorTimeoutMs, lastCursorMs } from "../../../sdk/cursors/limits.ts";
 import type { Secrets } from "../../../connectors/shared/secrets/secret_references.ts";
 import type { CheckedFunctions } from "../../../functions/checked_functions.ts";
 import type { FunctionHost } from "../../../functions/hosted_function.ts";
@@ -55,7 +55,6 @@ import {
 } from "./connector_workers.ts";
 import type { ClientTlsOptions } from "../../../core/net/channel_options.ts";
 import type { Grants } from "./grants.ts";
-import { storeLastCursor } from "./last_cursor.ts";
 import type { LeftOutTracker } from "./left_out_tracker.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { requireAllowed } from "./require_allowed.ts";
@@ -351,10 +350,13 @@ export class RemoteDriver implements Tenant {
       rewind: () => this.#link.notify("rewind", read),
       close: async (closing) => {
         this.#reads.delete(read);
-        const stored = abortable(this.call("endRead", read), closing);
-        await inTime(2 * cursorTimeoutMs, stored.catch(() => {}));
-        const saveAgain = () => this.call("saveAgain", request.partition);
-        await storeLastCursor(request, saveAgain, closing);
+        // The pull lasts meanwhile, so this router keeps the partition. With `closing`, the call might not be sent.
+        const leaving = new AbortController();
+        const { partition } = request;
+        const ended = this.call("endRead", { read, partition }, leaving.signal);
+        const stored = abortable(ended, closing).catch(() => {});
+        await inTime(2 * cursorTimeoutMs + lastCursorMs, stored);
+        leaving.abort();
       },
     };
   }

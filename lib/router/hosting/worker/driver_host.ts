@@ -52,6 +52,7 @@ import type {
   CheckRequest,
   DriverCalls,
   DriverSetup,
+  EndedRead,
   InspectRequest,
   LagRequest,
   MoveRequest,
@@ -382,12 +383,8 @@ export class DriverHost implements DriverCalls {
     this.#reads?.rewind(read);
   }
 
-  async endRead(read: number): Promise<void> {
-    await this.#reads?.endRead(read);
-  }
-
-  saveAgain(partition: number): boolean {
-    return this.#reads?.saveAgain(partition) ?? false;
+  async endRead(read: EndedRead, leaving: AbortSignal): Promise<void> {
+    await this.#reads?.endRead(read, leaving);
   }
 
   async close(): Promise<void> {

@@ -102,3 +102,8 @@ export class RestartableRead {
     this.restart();
   }
 }
+
+export function cursorsIn(event: SourceEvent | FailedRead): number {
+  if (event.kind === "records") return event.batch.count;
+  return event.kind === "progress" ? 1 : 0;
+}

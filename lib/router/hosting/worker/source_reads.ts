@@ -23,7 +23,6 @@ import type {
   PipelineTypes,
   Reader,
   ReadStart,
-  SourceEvent,
 } from "../../../connectors/shared/contract/contract.ts";
 import type {
   Deliver,
@@ -38,6 +37,7 @@ import { partEnd } from "./part_end.ts";
 import { ReadLag } from "./read_lag.ts";
 import { rereadEvents } from "./reread_events.ts";
 import type {
+  EndedRead,
   OfRead,
   PortState,
   RouterCalls,
@@ -45,7 +45,7 @@ import type {
   SourceState,
 } from "./worker_calls.ts";
 import { changedState } from "./source_watch.ts";
-import { type FailedRead, RestartableRead } from "./restartable_read.ts";
+import { cursorsIn, RestartableRead } from "./restartable_read.ts";
 import type { PlacesOf, Stretch } from "../../../sdk/cursors/rewind.ts";
 
 /** Unsettled bytes of small batches that a source sends without an answer of the router. Then each batch waits for one. */
@@ -188,7 +188,23 @@ export class SourceReads {
     read?.settle(ranges.first, ranges.borders);
   }
 
-  async endRead(read: number): Promise<void> {
+  /** The driver forgets a cursor when it closes, as after a pause. So the last one must outlast a stall. */
+  async endRead(
+    { read, partition }: EndedRead,
+    leaving: AbortSignal,
+  ): Promise<void> {
+    await this.#closeRead(read);
+    const latest = this.#latest.get(partition);
+    if (!latest || leaving.aborted || await latest.outlastStall(leaving)) {
+      return;
+    }
+    this.#parts.log.warn(
+      "Last cursor not stored: the next read can repeat records",
+      { partition },
+    );
+  }
+
+  async #closeRead(read: number): Promise<void> {
     await Promise.all([
       this.#reads.get(read)?.close(),
       this.#lastSteps.get(read)?.(),
@@ -199,12 +215,8 @@ export class SourceReads {
     void this.#queue.admitted.then(() => this.#queue.forget(read));
   }
 
-  saveAgain(partition: number): boolean {
-    return this.#latest.get(partition)?.saveAgain() ?? false;
-  }
-
   async close(): Promise<void> {
-    await Promise.all(this.#reads.keys().map((read) => this.endRead(read)));
+    await Promise.all(this.#reads.keys().map((read) => this.#closeRead(read)));
     await this.#source.close?.();
   }
 
@@ -440,9 +452,4 @@ export class SourceReads {
 
 function waitOf(awaitedAcks: number): { kind: "wait"; awaitedAcks: number } {
   return { kind: "wait", awaitedAcks };
-}
-
-function cursorsIn(event: SourceEvent | FailedRead): number {
-  if (event.kind === "records") return event.batch.count;
-  return event.kind === "progress" ? 1 : 0;
 }

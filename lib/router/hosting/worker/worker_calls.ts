@@ -130,6 +130,8 @@ export interface WriteRequest {
   readonly isJsonLines?: boolean;
 }
 
+export type EndedRead = OfRead<Pick<ReadRequest, "partition">>;
+
 export interface LagRequest {
   readonly sourceId: string;
   /** The partitions that this router reads. */
@@ -239,10 +241,8 @@ export interface DriverCalls {
   settled(acks: Acks): void;
   /** The read carries out the stored requests to rewind. */
   rewind(read: number): void;
-  /** No further acks come for this read. Resolves when the save of its cursor has ended. */
-  endRead(read: number): Promise<void>;
-  /** As in CursorRead, for the last read of the partition. */
-  saveAgain(partition: number): boolean;
+  /** No further acks come for this read. Resolves when the saves of its cursor have ended. After `leaving`, none is repeated. */
+  endRead(read: EndedRead, leaving: AbortSignal): Promise<void>;
   close(): Promise<void>;
 }
 

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import {
   CursorRead,
   type CursorReadParts,
@@ -52,4 +53,29 @@ Deno.test("CursorRead leaves its cursor to the next read if the save after its e
   isStalled = false;
   await CursorRead.start({ ...parts, earlier: read });
   assertEquals(saves, ["after 1"]);
+});
+
+const failWith = (code: Code) => Promise.reject(new ConveyorError(code, "no"));
+
+Deno.test("CursorRead saves through a stall, until the router must leave", async () => {
+  let failures = Infinity;
+  const leaving = new AbortController();
+  const { read, saves } = await closeDuringSave(() => {
+    if (--failures < 0) return Promise.resolve(true);
+    return failWith(Code.DeadlineExceeded);
+  });
+  const isStored = read.outlastStall(leaving.signal);
+  leaving.abort();
+  assertEquals([await isStored, saves.length], [false, 2]);
+  failures = 1;
+  assertEquals(await read.outlastStall(new AbortController().signal), true);
+  assertEquals(read.stored, "after 1");
+});
+
+Deno.test("CursorRead does not repeat a save that the cluster refuses", async () => {
+  const { read, saves } = await closeDuringSave(() =>
+    failWith(Code.InvalidArgument)
+  );
+  await read.outlastStall(new AbortController().signal);
+  assertEquals(saves.length, 1);
 });
