@@ -8,10 +8,13 @@ import type { PipelinesPort } from "./pipeline_supervisor.ts";
 import type { PulledStages } from "../core/pull/pulled_stages.ts";
 import type { PullSupervisor } from "../core/pull/pull_supervisor.ts";
 import type { StateDirectory } from "./service_directory.ts";
+import type { State } from "../core/cluster/state/state.ts";
+import { noteReportArrival } from "./hosting/stages/copy_reports.ts";
 import { rewoundSource } from "./hosting/stages/rewind_requests.ts";
 
 /** The parts to notify. Each comes before the parts that depend on it. */
 export interface PipelineParts {
+  readonly state: State;
   readonly directory: StateDirectory;
   readonly outlets: PulledStages;
   /** Absent for a router without ports. */
@@ -25,7 +28,7 @@ export interface PipelineParts {
 
 /** Combines the parts into one. */
 export function pipelinesPort(
-  { directory, outlets, places, hosted, addressed, keys, flow, pulls }:
+  { directory, outlets, places, hosted, addressed, keys, flow, pulls, state }:
     PipelineParts,
 ): PipelinesPort {
   return {
@@ -66,6 +69,7 @@ export function pipelinesPort(
     },
     skipRefused: (...partition) => flow.skipRefused(...partition),
     checkpointSaved: (serviceId) => {
+      noteReportArrival(state, serviceId);
       pulls.checkpointSaved(serviceId);
       const sourceId = rewoundSource(serviceId);
       if (sourceId !== undefined) pulls.rewind(sourceId);

@@ -960,6 +960,13 @@ export interface MirrorStatus {
   unfollowed: string[];
   /** What a reader of the copies must know, with the step that mends it. */
   warnings: string[];
+  /** The age of the report, which needs no equal clocks. */
+  ageMs?: number | undefined;
+  /**
+   * True if the source cannot read, on any router. It is false unless the
+   * request asks for the lag.
+   */
+  isFailing?: boolean | undefined;
 }
 
 /** One table of a mirror. */

@@ -229,4 +229,31 @@ export const dashboardMutants: readonly Mutant[] = [
     "counters.replayed++;",
     "",
   ),
+  mutant(
+    "an old report of a mirror is shown as the present",
+    "lib/core/monitoring/mirror_phase",
+    "lib/core/monitoring/mirror_phase.ts",
+    "isFailing || ageMs > copyReportAgeMsMax",
+    "isFailing",
+  ),
+  {
+    ...mutant(
+      "the age of a report compares the clocks of two routers",
+      "integration/dashboard/mirror_tables",
+      "lib/router/pipelines_port.ts",
+      "noteReportArrival(state, serviceId);",
+      "",
+    ),
+    filter: "equal clocks",
+  },
+  {
+    ...mutant(
+      "a mirror counts as failing if its lag cannot be measured",
+      "integration/dashboard/mirror_tables",
+      "lib/router/handlers/admin/admin_handler.ts",
+      "hasTrouble(pipelineId, stageId, cluster)",
+      "!!cluster.lags.get(pipelineId)?.get(stageId)?.error",
+    ),
+    filter: "measurement of the lag",
+  },
 ];

@@ -144,6 +144,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.ListedProblem",
     // Routing by the partitions of a group.
     "conveyor.router.LoadBalanceStrategy",
+    // The facts that say whether a report is current.
+    "conveyor.router.MirrorStatus",
     // The facts behind the state of a pipeline, here and in StageCounts.
     "conveyor.router.PipelineProgress",
     "conveyor.router.PipelineStatus",

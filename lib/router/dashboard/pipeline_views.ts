@@ -17,7 +17,7 @@ import {
   readerSuffix,
   writerSuffix,
 } from "../../core/topology/buffer_stages.ts";
-import { copyReports } from "../hosting/stages/copy_reports.ts";
+import { copyReports, reportAgeMs } from "../hosting/stages/copy_reports.ts";
 import { type OpenGaps, openGaps } from "../hosting/stages/open_gaps.ts";
 import {
   sentenceFor,
@@ -181,17 +181,18 @@ function mirrorRows(
   { stages }: PipelineTraffic,
 ): MirrorRow[] {
   return copyReports(state, pipelineId).map((report) => {
-    const { stageId, atMs, tables, tableCount } = report;
+    const { stageId, tables, tableCount } = report;
+    const ageMs = reportAgeMs(state, { pipelineId, stageId });
     const known = reportState({
       enabled,
-      ageMs: systemClock.nowMs() - atMs,
+      ageMs,
       isFailing: (stages.get(stageId)?.troubles.size ?? 0) > 0,
     });
     const rows = tables.slice(0, rowsMax)
       .map((table) => ({ ...table, phase: shownPhase(table.phase, known) }));
     return {
       stageId: shownIds(state.pipelines, pipelineId).stage(stageId),
-      atMs,
+      atMs: Math.round(systemClock.nowMs() - ageMs),
       heldBytes: known === "current" ? report.heldBytes : 0,
       tables: { rows, total: tableCount },
     };

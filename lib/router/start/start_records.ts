@@ -138,6 +138,7 @@ export async function startRecords(
   const later: LaterParts = {};
   const targets = await openTargets(options, node, started, later);
   const { channels, directory, letters, keys, placement } = targets;
+  const places = placement?.places;
   const producers = new DistantProducers(node, channels, dial);
   const rates = started.add(new ClusterRates(node, targets.peers));
   const groups = started.add(
@@ -192,7 +193,7 @@ export async function startRecords(
       markOf: (assignment) => cursorMark(state, assignment),
       localSources: () => targets.hosted.sources(),
       addressedSources: () => targets.addressed.list(),
-      mayPull: (sourceId) => placement?.places.mayPull(sourceId) ?? true,
+      mayPull: (sourceId) => places?.mayPull(sourceId) ?? true,
       channels,
     }),
   );
@@ -288,7 +289,7 @@ export async function startRecords(
     ),
     supervisor: new PipelineSupervisor(
       replicated,
-      pipelinesPort({ ...targets, flow, pulls, places: placement?.places }),
+      pipelinesPort({ ...targets, state, flow, pulls, places }),
       systemClock,
       systemScheduler,
     ),

@@ -38,6 +38,17 @@ export function tellsProgress(
     .every(({ hasSettled }) => hasSettled !== undefined);
 }
 
+/** True if the stage cannot work in one of the processes. */
+export function hasTrouble(
+  pipelineId: string,
+  stageId: string,
+  { reports }: Reports,
+): boolean {
+  return reports.some((it) =>
+    ownEntry(ownEntry(it, pipelineId)?.stages, stageId)?.trouble
+  );
+}
+
 /** `lags` are by stage id. */
 export function progressOf(
   pipeline: Readonly<Pipeline>,

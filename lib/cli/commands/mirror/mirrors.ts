@@ -6,14 +6,9 @@ import type { Call } from "../../command.ts";
 import { printable, tableOf } from "../../output.ts";
 import { sizeText } from "../status/lag_text.ts";
 import {
-  type ReportFacts,
   reportState,
   shownPhase,
 } from "../../../core/monitoring/mirror_phase.ts";
-import type { PipelineDescription } from "../../../pipelines/apply/admin_client.ts";
-import { ownEntry } from "../../../base/own_entry.ts";
-
-type SourceFacts = Omit<ReportFacts, "ageMs">;
 
 export async function recopy({ session, words, say }: Call): Promise<void> {
   const [id, ...names] = words.filter((word) => word !== undefined);
@@ -30,26 +25,18 @@ export async function recopy({ session, words, say }: Call): Promise<void> {
   }
 }
 
-/** Any router may read the source, so its lag tells whether it fails. */
-export function sourceFacts(
-  { status }: PipelineDescription,
-  stageId: string,
-): SourceFacts {
-  const isFailing = !!ownEntry(status.lags, stageId)?.error ||
-    !!ownEntry(status.stageStatuses, stageId)?.trouble;
-  return { enabled: status.enabled, isFailing };
-}
-
 /** `stage` is `pipeline/stage`. Without `listsAll`, tables that only follow changes are counted. */
 export function mirrorText(
   stage: string,
   status: MirrorStatus,
   listsAll: boolean,
-  source: SourceFacts = { enabled: true, isFailing: false },
+  enabled: boolean,
 ): string {
   const { tables, tableCount, heldBytes, reportedAt, unfollowed } = status;
-  const ageMs = systemClock.nowMs() - Number(reportedAt?.seconds) * 1_000;
-  const state = reportState({ ...source, ageMs });
+  // A router of the last release says only when the source has reported.
+  const ageMs = status.ageMs ??
+    systemClock.nowMs() - Number(reportedAt?.seconds) * 1_000;
+  const state = reportState({ enabled, ageMs, isFailing: !!status.isFailing });
   const open = tables.filter(({ phase }) => phase !== "following");
   const shown = listsAll ? tables : open;
   const summary = [

@@ -21,7 +21,7 @@ import type {
 import { type Form, writeForm } from "../../../../clients/forms/write_form.ts";
 import type { Call } from "../../command.ts";
 import { noteAlert, noteUnasked, onEachRouter } from "../../each_router.ts";
-import { mirrorText, sourceFacts } from "../mirror/mirrors.ts";
+import { mirrorText } from "../mirror/mirrors.ts";
 import { type Column, fieldAt, rowsOf } from "../../output.ts";
 import { existing } from "../pipelines/pipelines.ts";
 import { bufferTexts, lagText, oldestText } from "./lag_text.ts";
@@ -154,8 +154,11 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
         }
         for (const [stageId, mirror] of Object.entries(each.status.mirrors)) {
           const name = `${each.config.id}/${stageId}`;
-          const source = sourceFacts(each, stageId);
-          mirrors.set(name, mirrorText(name, mirror, id !== undefined, source));
+          const { enabled } = each.status;
+          mirrors.set(
+            name,
+            mirrorText(name, mirror, id !== undefined, enabled),
+          );
         }
         for (const { router, statusesOf } of places) {
           const statuses = statusesOf(each);

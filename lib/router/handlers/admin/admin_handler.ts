@@ -20,7 +20,11 @@ import type { ReplicatedState } from "../../../core/cluster/consensus/replicated
 import type { CallContext, Handlers } from "../../../core/net/rpc/handler.ts";
 import { configOf, storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { ClusterLags } from "../../status/cluster_lags.ts";
-import { progressOf, tellsProgress } from "../../status/pipeline_progress.ts";
+import {
+  hasTrouble,
+  progressOf,
+  tellsProgress,
+} from "../../status/pipeline_progress.ts";
 import { mirrorStatuses } from "../../hosting/stages/copy_reports.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
@@ -328,7 +332,11 @@ export class AdminHandler implements AdminHandlers {
         pipelineId,
       ),
       schedules: sourceSchedules(this.#replicated.state, pipeline),
-      mirrors: mirrorStatuses(this.#replicated.state, pipelineId),
+      mirrors: mirrorStatuses(
+        this.#replicated.state,
+        pipelineId,
+        (stageId) => !!cluster && hasTrouble(pipelineId, stageId, cluster),
+      ),
       gaps: gapsByStage(openGaps(this.#replicated.state, pipelineId)),
       deadLetters: this.#activity.deadLetters(pipelineId),
       ...this.#activity.leaseCounts?.(),

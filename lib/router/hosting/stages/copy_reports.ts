@@ -53,12 +53,31 @@ interface Entry {
 const checkpointId = "conveyor/copy";
 const phases = ["copying", "left out", "queued", "following"];
 
+/** When each report has reached this router, by its monotonic clock. */
+const arrivals: WeakMap<Entry, number> = new WeakMap();
+
+/** Call it for each checkpoint that is saved while the router runs. */
+export function noteReportArrival(state: GapState, key: string): void {
+  const saved = state.checkpoints.get(key);
+  if (saved?.checkpointId !== checkpointId) return;
+  arrivals.set(jsonIn<Entry>(saved), systemClock.monotonicMs());
+}
+
+/** The clocks of routers can differ, so they count only for a report from before this router's start. */
+export function reportAgeMs(state: GapState, stage: StageName): number {
+  const entry = entryOf(state, stage)!, arrivalMs = arrivals.get(entry);
+  return arrivalMs === undefined
+    ? Math.abs(systemClock.nowMs() - entry.atMs)
+    : systemClock.monotonicMs() - arrivalMs;
+}
+
 /** Stores a report. One that says the same as the last is stored only now and then. */
 export async function keepReport(
   replicated: ReplicatedState,
-  { pipelineId, stageId }: StageName,
+  stage: StageName,
   given: CopyReport,
 ): Promise<void> {
+  const { pipelineId, stageId } = stage;
   const { state } = replicated, atMs = Math.round(systemClock.nowMs());
   const owner = ownerOf(state, pipelineId);
   if (owner === undefined) return;
@@ -66,17 +85,15 @@ export async function keepReport(
     .toSorted((a, b) => phases.indexOf(a.phase) - phases.indexOf(b.phase))
     .slice(0, copyReportTablesMax);
   const report = { ...given, stageId, tables, tableCount: given.tables.length };
-  const last = entriesOf(state, pipelineId).find((each) =>
-    each.report.stageId === stageId
-  );
+  const last = entryOf(state, stage);
   if (
-    last && atMs - last.atMs < copyReportAgainMs &&
+    last && reportAgeMs(state, stage) < copyReportAgainMs &&
     JSON.stringify(last.report) === JSON.stringify(report)
   ) return;
   const entry: Entry = { owner, atMs, report };
   await replicated.change(`store the progress of pipeline "${pipelineId}"`, {
     saveCheckpoint: {
-      serviceId: gapKey({ pipelineId, stageId }, "copy"),
+      serviceId: gapKey(stage, "copy"),
       checkpointId,
       data: new TextEncoder().encode(JSON.stringify(entry)),
     },
@@ -173,6 +190,7 @@ export function copyWarnings(state: GapState, pipelineId: string): string[] {
 export function mirrorStatuses(
   state: GapState,
   pipelineId: string,
+  isFailing: (stageId: string) => boolean,
 ): Record<string, MessageInit<MirrorStatus>> {
   return Object.fromEntries(
     copyReports(state, pipelineId).map((report) => [report.stageId, {
@@ -184,6 +202,8 @@ export function mirrorStatuses(
       tableCount: report.tableCount,
       heldBytes: BigInt(report.heldBytes),
       reportedAt: timestampOf(report.atMs),
+      ageMs: reportAgeMs(state, { pipelineId, stageId: report.stageId }),
+      isFailing: isFailing(report.stageId),
       unfollowed: unfollowedOf(state, pipelineId, report),
       warnings: [...report.warnings ?? []],
     }]),
@@ -221,6 +241,11 @@ function entriesOf(state: GapState, pipelineId: string): Entry[] {
     .filter((each) => each.checkpointId === checkpointId)
     .map(jsonIn<Entry>)
     .filter(({ owner }) => owner === ownerOf(state, pipelineId));
+}
+
+function entryOf(state: GapState, stage: StageName): Entry | undefined {
+  return entriesOf(state, stage.pipelineId)
+    .find(({ report }) => report.stageId === stage.stageId);
 }
 
 function ownerOf({ pipelines }: GapState, id: string): string | undefined {
