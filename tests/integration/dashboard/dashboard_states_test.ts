@@ -109,6 +109,8 @@ async function followsBuffer(buffer: string, lag: string): Promise<void> {
   await site.push("web", 3_000);
   const pushedMs = Date.now();
   await shows(page, ".backlog", new RegExp(`^Behind by ${lag}, counting all`));
+  const backlog = await page.innerText(".backlog");
+  assert(!backlog.includes("in flight"), backlog);
   // The acks of the buffer are in the window of the rate, and settle nothing.
   assertEquals(await page.innerText(".plot.rate strong"), "0/s");
   await site.hasState("visits", "waiting");
@@ -164,6 +166,14 @@ async function hasAge(site: Site, leastMs: number): Promise<void> {
     return ageMs > 0n;
   });
   assert(ageMs >= leastMs, `${ageMs} ms is less than ${leastMs} ms`);
+  let text = "";
+  await until(async () =>
+    /has waited/.test(text = await site.page.innerText(".backlog"))
+  );
+  const [, age, unit] = /has waited ([\d.]+) (\w+)/.exec(text)!;
+  const shownMs = Number(age) * ({ s: 1_000, min: 60_000 }[unit!] ?? 1);
+  // The page shows two digits.
+  assert(shownMs >= 0.95 * leastMs, `${text} It is over ${leastMs} ms old.`);
 }
 
 testOrSkip(
@@ -221,10 +231,10 @@ testOrSkip(
       });
     errors.set("store-2", new ConveyorError(Code.Unavailable, "Not now"));
     await hasHealth("healthy", "in trouble");
-    errors.set("store-1", new Error("Broken")).set(
-      "store-2",
-      new Error("Broken"),
-    );
+    errors.set("store-1", new ConveyorError(Code.InvalidArgument, "Broken"));
+    errors.delete("store-2");
+    await hasHealth("in trouble", "healthy");
+    errors.set("store-2", new Error("Broken"));
     await hasHealth("in trouble", "in trouble");
     page = await site.open("view=pipeline&pipeline=visits");
     await shows(page, ".notice", "The calls of stage out fail");
@@ -280,7 +290,8 @@ testOrSkip(
     const gate = Promise.withResolvers<void>();
     site.stack.use(
       await serveTransform(async (record) => {
-        if ((record.json as { id?: number })?.id === 30_000) await gate.promise;
+        const change = record.json as { after?: { id: number } };
+        if (change?.after?.id === 30_000) await gate.promise;
         return record;
       }, registered(site.url, "gate")),
     );
