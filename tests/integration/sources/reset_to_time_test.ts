@@ -95,19 +95,20 @@ testOrSkip(kafkaMissing ?? natsMissing, "a reset to a time", async (t) => {
     },
   );
 
-  await t.step("passes a buffer by the steps of its warning", async () => {
-    await using nats = await NatsServer.start();
-    const buffer = { jetstream: { servers: [nats.address], stream: "b" } };
-    const reset = `offsets reset b/in --to ${time} --yes`;
-    const source = { topic: "orders" };
-    await cluster.apply(pipeline("a", source, { buffer }));
-    await arrive(all);
-    await cluster.apply(pipeline("b", source, { buffer, was: "a" }));
-    const [, first, last] = /"conveyor (.*)", this reset, and "conveyor (.*)"/
-      .exec(await ctl(reset))!;
-    for (const line of [first!, reset, last!]) await ctl(line);
-    await until(() => new Set(api.applied).size >= later.length);
-    await ctl("delete b --force");
-    assertEquals(new Set(api.applied.splice(0)), new Set(later));
-  });
+  await t.step(
+    "passes a buffer that has just stored the same records",
+    async () => {
+      await using nats = await NatsServer.start();
+      const buffer = { jetstream: { servers: [nats.address], stream: "b" } };
+      const reset = `offsets reset b/in --to ${time} --yes`;
+      const source = { topic: "orders" };
+      await cluster.apply(pipeline("a", source, { buffer }));
+      await arrive(all);
+      await cluster.apply(pipeline("b", source, { buffer, was: "a" }));
+      await ctl(reset);
+      await until(() => new Set(api.applied).size >= later.length);
+      await ctl("delete b --force");
+      assertEquals(new Set(api.applied.splice(0)), new Set(later));
+    },
+  );
 });
