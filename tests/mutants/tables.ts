@@ -221,6 +221,20 @@ export const tableMutants: readonly Mutant[] = [
     "",
   ),
   mutant(
+    "rows move together although their keys are equal",
+    changes,
+    "connectors/postgres/sink/inserts.ts",
+    "where uses > 1",
+    "where false",
+  ),
+  mutant(
+    "rows move together before a trigger",
+    changes,
+    "connectors/postgres/sink/parameters.ts",
+    " && !it.showsOrder",
+    "",
+  ),
+  mutant(
     "a narrow column makes dead letters of changes",
     changes,
     "connectors/shared/sql/rows.ts",

@@ -174,6 +174,33 @@ async function checkSink(db: Database, t: Deno.TestContext): Promise<void> {
     }
   });
 
+  await t.step("many rows move, also in a chain and in a swap", async () => {
+    await db.run("create table berths (id int primary key, v int, mine int)");
+    await db.run(
+      `insert into berths values ${
+        [1, 2, 3, 4, 5].map((id) => `(${id}, ${id === 5 ? 9 : 1}, ${id})`)
+      }`,
+    );
+    await using sink = await open("berths", { version: "v" });
+    const move = async (...pairs: [number, number][]) => {
+      const changes = pairs.map(([old, id]) =>
+        keyUpdate({ id: old }, { id }, { id, v: 2 })
+      );
+      assertEquals(await sink.write(changes), pairs.map(() => "ok"));
+      return (await rows("berths")).join();
+    };
+    for (let round = 0; round < 2; round++) {
+      assertEquals(
+        await move([1, 11], [2, 12], [3, 4], [5, 15], [6, 16]),
+        "4 2 4,5 9 5,11 2 1,12 2 2,15 2 null,16 2 null",
+      );
+    }
+    assertEquals(
+      await move([11, 0], [12, 11], [0, 12], [4, 20], [20, 21]),
+      "5 9 5,11 2 2,12 2 1,15 2 null,16 2 null,21 2 4",
+    );
+  });
+
   await t.step("no change passes one that its columns refuse", async () => {
     const strict = db.connector === "sqlite" ? "strict" : "";
     await db.run(
@@ -231,6 +258,75 @@ testOrSkip(postgresMissing, "a user's table in PostgreSQL", async (t) => {
   await using db = await startPostgres();
   await checkSink(db, t);
 });
+
+testOrSkip(
+  postgresMissing,
+  "PostgreSQL moves rows together, unless their order counts",
+  async (t) => {
+    await using db = await startPostgres();
+    const driver = (await postgresSink.load()).driver as SinkDriver<unknown>;
+    const move = async (table: string, ...pairs: [string, string][]) => {
+      const options = { ...db.options, table, on_conflict: "update" };
+      await using sink = await openSink(
+        driver,
+        optionsOf(postgresSink, options),
+        stageOf(),
+      );
+      const changes = pairs.map(([old, id]) =>
+        keyUpdate({ id: old }, { id }, { id, n: 1 })
+      );
+      assertEquals(await sink.write(changes), pairs.map(() => "ok"));
+    };
+
+    await t.step("the statements do not grow with the moves", async () => {
+      // `cmin` is the number of the statement that has last written a row.
+      await db.run(`create table many (id text primary key, n int, mine int);
+      insert into many select 'old"' || g, 0, g from generate_series(1, 200) as g`);
+      await move(
+        "many",
+        ...Array.from(
+          { length: 200 },
+          (_, k): [string, string] => [`old"${k + 1}`, `new${k + 1}`],
+        ),
+      );
+      assertEquals(
+        await db.rows(
+          "select count(*), count(distinct cmin::text) from many where id = 'new' || mine and n = 1",
+        ),
+        ["200 1"],
+      );
+    });
+
+    await t.step("only the server knows that two keys are equal", async () => {
+      await db.run(
+        `create collation anycase (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+      create table mails (id text collate anycase primary key, n int, mine text);
+      insert into mails values ('a', 0, 'first'), ('b', 0, 'second')`,
+      );
+      await move("mails", ["b", "c"], ["a", "B"]);
+      assertEquals(await db.rows("select * from mails order by 1"), [
+        "B 1 first",
+        "c 1 second",
+      ]);
+    });
+
+    await t.step("a trigger sees each update behind its move", async () => {
+      await db.run(`create table watched (id text primary key, n int);
+      insert into watched values ('a', 0), ('b', 0);
+      create table seen (at serial, what text);
+      create function note() returns trigger language plpgsql as
+        'begin insert into seen (what) values (new.id || new.n); return new; end';
+      create trigger note after update on watched for each row execute function note()`);
+      await move("watched", ["a", "x"], ["b", "y"]);
+      assertEquals(await db.rows("select what from seen order by at"), [
+        "x0",
+        "x1",
+        "y0",
+        "y1",
+      ]);
+    });
+  },
+);
 
 for (const flavor of ["mysql", "mariadb"] as const) {
   testOrSkip(mysqlMissing(flavor), `a user's table in ${flavor}`, async (t) => {

@@ -34,8 +34,30 @@ export function statementsOf(
   onConflict: Table["onConflict"],
 ): string[] {
   return parameters[0]!.isOldKey
-    ? moveStatements(table, singleValues(parameters))
+    ? moveStatementsOf(parameters, table)
     : [insertOf(parameters, table, onConflict)];
+}
+
+function moveStatementsOf(
+  parameters: readonly Parameter[],
+  table: Table,
+): string[] {
+  if (parameters[0]!.count === 1) {
+    return moveStatements(table, singleValues(parameters));
+  }
+  const names = parameters.map((_, k) => identifier(`conveyor:${k}`));
+  const source = `(${selectOf(parameters)}) as "conveyor:moves" (${names})`;
+  const { length } = table.keyColumns;
+  // Keys with different texts can be equal, as by the collation that the first part brings. Then the subquery has
+  // several rows. That is the error of a repeated key, after which the sink writes one row at a time.
+  const key = namesOf(table.keyColumns);
+  const refuseEqualKeys = `select (select 1 from (
+    select count(*) over (partition by ${key}) as uses from (
+      select ${key} from ${table.name} where false
+      union all select ${names.slice(0, length)} from ${source}
+      union all select ${names.slice(length, 2 * length)} from ${source}
+    ) as keys) as counted where uses > 1)`;
+  return [refuseEqualKeys, ...moveStatements(table, names, identifier, source)];
 }
 
 export function insertOf(

@@ -19,7 +19,13 @@ export function parametersOf(
   out: ByteWriter,
   oneRowEach: boolean,
 ): Parameter[][] {
-  const runs = oneRowEach ? indexes.map((i) => [i]) : cells.runs(indexes, true);
+  // A trigger or a rule would see all moves before the first of their updates.
+  const joinsMoves = table.keyColumns.every((it) =>
+    it.takesCopy && !it.showsOrder
+  );
+  const runs = oneRowEach
+    ? indexes.map((i) => [i])
+    : cells.runs(indexes, true, joinsMoves);
   const of = (
     source: Cells,
     columns: readonly Column[],
@@ -31,13 +37,13 @@ export function parametersOf(
     );
   return runs.flatMap((run) => {
     const insert = of(cells, cells.given(table.columns, run), run);
-    const first = run.slice(0, 1);
-    if (!cells.moves(first[0]!)) return [insert];
-    const oldKey = of(cells.oldKeys!, table.keyColumns, first).map((each) => ({
+    if (!cells.moves(run[0]!)) return [insert];
+    const moved = run.filter((i) => cells.moves(i));
+    const oldKey = of(cells.oldKeys!, table.keyColumns, moved).map((each) => ({
       ...each,
       isOldKey: true,
     }));
-    return [[...oldKey, ...of(cells, movingColumns(table), first)], insert];
+    return [[...oldKey, ...of(cells, movingColumns(table), moved)], insert];
   });
 }
 

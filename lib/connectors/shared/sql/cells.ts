@@ -105,9 +105,13 @@ export class Cells {
 
   /**
    * Splits rows into statements, which have one list of columns. With `keysOnce`, none updates a row twice.
-   * Only the first record of a statement `moves`.
+   * Only the first record of a statement `moves`. With `joinsMoves` too, several first ones can, if they share no key.
    */
-  runs(indexes: readonly number[], keysOnce: boolean): (readonly number[])[] {
+  runs(
+    indexes: readonly number[],
+    keysOnce: boolean,
+    joinsMoves = false,
+  ): (readonly number[])[] {
     const { columns, keyColumns, onConflict } = this.#table;
     const updates = onConflict === "update";
     // In other columns a missing value is the same as null.
@@ -119,8 +123,12 @@ export class Cells {
     let run: number[] | undefined;
     for (const i of indexes) {
       const hash = splits ? this.#hash(keyColumns, i) : 0;
+      const moves = this.moves(i);
+      const oldHash = moves ? this.oldKeys!.#hash(keyColumns, i) : 0;
       if (
-        !run || hashes.has(hash) || this.moves(i) ||
+        !run || hashes.has(hash) ||
+        moves &&
+          (!joinsMoves || !this.moves(run.at(-1)!) || hashes.has(oldHash)) ||
         !this.#areAlike(shape, run[0]!, i)
       ) {
         runs.push(run = []);
@@ -128,6 +136,7 @@ export class Cells {
       }
       run.push(i);
       if (splits) hashes.add(hash);
+      if (moves && joinsMoves) hashes.add(oldHash);
     }
     return runs;
   }

@@ -35,11 +35,15 @@ export function movingColumns<C extends StoredColumn>(
   return versionColumn ? [...keyColumns, versionColumn] : keyColumns;
 }
 
-/** `values` has the SQL for the old key, and then for each of `movingColumns`. */
+/**
+ * `values` has the SQL for the old key, and then for each of `movingColumns`. In PostgreSQL, they can be columns of
+ * `source`, which has a row for each move. No key may then occur twice.
+ */
 export function moveStatements(
   { name, keyColumns, versionColumn }: Table,
   values: readonly string[],
   quoted: (name: string) => string = identifier,
+  source?: string,
 ): string[] {
   const pairs = (first: number): string[] =>
     keyColumns.map((column, k) =>
@@ -56,9 +60,12 @@ export function moveStatements(
   // A DELETE of MySQL can read its own table only through a derived table with a limit.
   const isTaken =
     `exists (select 1 from (select 1 from ${name} where ${isNew} limit 1) as taken)`;
+  const joined = (word: string) => source ? ` ${word} ${source}` : "";
   return [
     // A collation can make both keys equal.
-    `delete from ${name} where ${isOld} and not (${isNew}) and ${isTaken}`,
-    `update ${name} set ${newKey.join(", ")} where ${isOld}`,
+    `delete from ${name}${
+      joined("using")
+    } where ${isOld} and not (${isNew}) and ${isTaken}`,
+    `update ${name} set ${newKey.join(", ")}${joined("from")} where ${isOld}`,
   ];
 }
