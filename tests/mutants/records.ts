@@ -841,7 +841,25 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "in flight",
   edits: [{
     file: "lib/core/flow/calls/reset_mark.ts",
-    from: "return 2 ** 32 + Math.floor(random() * 2 ** 32);",
-    to: "void random;",
+    from: "      return ownMark(random);\n",
+    to: "",
+  }],
+}, {
+  name:
+    "resets: a buffer drops the resend of a record that waited through a restore",
+  job: "integration/buffer/stuck_restore",
+  edits: [{
+    file: "lib/router/start/offset_port.ts",
+    from: "    restoredAt: () => state.restoredAt,\n",
+    to: "",
+  }],
+}, {
+  name: "resets: a snapshot lacks the latest restore",
+  job: "lib/router/handlers/cluster/backup_handler",
+  filter: "knows the latest restore",
+  edits: [{
+    file: "lib/router/handlers/cluster/backup_handler.ts",
+    from: "await noteRestore(replicated);",
+    to: "void noteRestore;",
   }],
 }];

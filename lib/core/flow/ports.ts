@@ -318,6 +318,8 @@ export interface OffsetPort {
   heldPartitions?(): number;
   /** Rises with each reset of the source, and with each restore. @default 0 */
   latestReset?(sourceId: string): number;
+  /** The number of the latest restore. @default 0 */
+  restoredAt?(): number;
   /** Commits positions. A lower offset or an older epoch changes nothing. */
   commit(positions: readonly PartitionCommit[]): PromiseLike<void>;
 }

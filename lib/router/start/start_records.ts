@@ -86,6 +86,7 @@ import { startLags } from "./start_lags.ts";
 import { LeftOutTracker } from "../hosting/stages/left_out_tracker.ts";
 import { VersionNotes } from "../hosting/stages/version_notes.ts";
 import type { ConfigPieces } from "../../core/topology/config_references.ts";
+import { offsetPort } from "./offset_port.ts";
 
 export interface StartedRecords extends LetterKeepers {
   readonly flow: Flow;
@@ -154,12 +155,7 @@ export async function startRecords(
     otherKeys: placement?.otherKeys,
     producers,
     rates: options.local ? undefined : rates,
-    offsets: {
-      committed: (...partition) => state.position(...partition),
-      heldPartitions: () => state.partitionHolds.size,
-      latestReset: (sourceId) => state.latestReset(sourceId),
-      commit: (positions) => pulls.commit(positions),
-    },
+    offsets: offsetPort(state, (positions) => pulls.commit(positions)),
     targetKeyOf: (pipelineId, stage) => targetKeyOf(state, pipelineId, stage),
     effectOf: (...stage) => targets.hosted.effectOf(...stage),
     noteOpenWrites: await openWritesIn(options.dataDir),

@@ -43,14 +43,16 @@ async function load(urls: readonly string[]): Promise<void> {
   }
 }
 
-/** The state in a backup, without the routers: those that stopped expire on their own. */
+/** The state in a backup, without the number of a restore, and without the routers: those that stopped expire on their own. */
 async function stateOf(
   backups: BackupClient,
   snapshotId: string,
 ): Promise<readonly SnapshotEntry[]> {
   const bytes = await allOf(backups.download(snapshotId));
   const state = new BackupReader().push(bytes);
-  return new SnapshotReader().push(state).filter(({ nodes }) => !nodes);
+  return new SnapshotReader().push(state).filter(({ nodes, checkpoint }) =>
+    !nodes && checkpoint?.serviceId !== "conveyor/restored"
+  );
 }
 
 async function move(): Promise<void> {

@@ -12,6 +12,7 @@ import { commandLevel, oldestLevel } from "./command_levels.ts";
 import type { GroupOffsetsView } from "./group_offsets.ts";
 import type { GroupsView } from "./groups.ts";
 import type { HistoryView } from "./history.ts";
+import { notedRestore } from "./last_restore.ts";
 import type { NodesView } from "./nodes.ts";
 import type { OffsetsView } from "./offsets.ts";
 import type { PartitionHold, PartitionHoldsView } from "./partition_holds.ts";
@@ -62,6 +63,7 @@ export class State {
   readonly oldestLevel: number = oldestLevel;
   /** Each snapshot begins a new epoch. Data of an earlier epoch is copied before it is changed. */
   #epoch = 0;
+  /** The latest restore that this process has applied. Its checkpoint comes with a later command. */
   #restoredAt = 0;
 
   /** Tests use `level` to simulate another version. */
@@ -69,9 +71,9 @@ export class State {
     this.level = level;
   }
 
-  /** The number of the latest restore that this process has applied, or 0. No snapshot has it. Later epochs of resets are higher. */
+  /** The number of the latest restore, or 0. Later epochs of resets are higher. */
   get restoredAt(): number {
-    return this.#restoredAt;
+    return Math.max(this.#restoredAt, notedRestore(this.checkpoints));
   }
 
   get pipelines(): PipelinesView {
@@ -100,7 +102,7 @@ export class State {
   /** The latest epoch of a source, or `restoredAt` if that is higher. */
   latestReset(sourceId: string): number {
     return this.partitionHolds.list(sourceId)
-      .reduce((latest, { epoch }) => Math.max(latest, epoch), this.#restoredAt);
+      .reduce((latest, { epoch }) => Math.max(latest, epoch), this.restoredAt);
   }
 
   /** The holds that limit offsets of sources, and the epochs of resets. */

@@ -165,6 +165,10 @@ export class AckTracker implements EntryOwner {
     return this.#windowOf[slot];
   }
 
+  restoredAtOf(slot: number): number {
+    return this.#batches[this.#batchOf[slot]!]!.restoredAt;
+  }
+
   rewoundOf(slot: number): InboundBatch["rewound"] {
     return this.#batches[this.#batchOf[slot]!]!.rewound;
   }

@@ -93,7 +93,7 @@ export interface FreshRanges {
 
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `rewound` and `passages`. */
+/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `restoredAt`, `rewound` and `passages`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -121,6 +121,8 @@ export class InboundBatch {
   checksums: "computed" | Uint32Array | undefined;
   /** Defined if a caller can send the records again under other numbers. */
   retries: RetriedRecords | undefined;
+  /** As in the OffsetPort, when the batch came from its source. */
+  restoredAt = 0;
   rewound: Rewound | undefined;
   /** By place: what the records had behind them in the last read of their source. */
   passages: readonly (Passage | undefined)[] | undefined;

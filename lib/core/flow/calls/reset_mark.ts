@@ -7,6 +7,7 @@
  *   the source is reset in epoch 41, and sends order 7  mark 41, so it is delivered
  *   the router crashes, and order 7 comes again         mark 41, so it is a repeat
  */
+import type { Random } from "../../../base/random.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
 import type { FlowContext } from "../flow_context.ts";
 
@@ -15,16 +16,17 @@ export function resetMarkOf(
   { tracker, ports: { offsets, random } }: FlowContext,
   slots: Uint32Array,
 ): number {
-  const sources = new Set<string>();
+  const sources = new Set<string>(), restoredAt = offsets.restoredAt?.() ?? 0;
   let last: PartitionWindow | undefined;
   for (let n = 0; n < slots.length; n++) {
     const window = tracker.windowOf(slots[n]!);
-    if (window === undefined || window === last) continue;
+    if (window === undefined) continue;
+    if (tracker.restoredAtOf(slots[n]!) !== restoredAt) return ownMark(random);
+    if (window === last) continue;
     last = window;
     const { account: { sourceId }, partition, epoch } = window;
-    // This record was in flight at a reset. The source will send it again, so no later write may have this mark.
     if (epoch !== (offsets.committed(sourceId, partition)?.epoch ?? 0)) {
-      return 2 ** 32 + Math.floor(random() * 2 ** 32);
+      return ownMark(random);
     }
     sources.add(sourceId);
   }
@@ -32,4 +34,9 @@ export function resetMarkOf(
     (mark, sourceId) => Math.max(mark, offsets.latestReset?.(sourceId) ?? 0),
     0,
   );
+}
+
+/** For a record that was in flight at a reset or a restore. The source will send it again, so no later write may have this mark. */
+function ownMark(random: Random): number {
+  return 2 ** 32 + Math.floor(random() * 2 ** 32);
 }

@@ -8,6 +8,7 @@ const records = {
   resent: { account: { sourceId: "shop" }, partition: 0, epoch: 41 },
   fresh: { account: { sourceId: "shop" }, partition: 2 ** 30, epoch: 0 },
   inFlight: { account: { sourceId: "shop" }, partition: 0, epoch: 0 },
+  unrestored: { account: { sourceId: "bank" }, partition: 0, epoch: 0 },
   letter: undefined,
 };
 
@@ -18,9 +19,13 @@ function markOf(...names: (keyof typeof records)[]): number {
     committed: (id: string, partition: number) =>
       id === "shop" && partition === 0 ? { epoch: 41 } : undefined,
     latestReset: (id: string) => id === "shop" ? 41 : 0,
+    restoredAt: () => 7,
   };
   const context = {
-    tracker: { windowOf: (slot: number) => records[names[slot]!] },
+    tracker: {
+      windowOf: (slot: number) => records[names[slot]!],
+      restoredAtOf: (slot: number) => names[slot] === "unrestored" ? 0 : 7,
+    },
     ports: { offsets, random: () => ++draws / 100 },
   } as unknown as FlowContext;
   return resetMarkOf(context, Uint32Array.from(names.keys()));
@@ -36,4 +41,10 @@ Deno.test("a write with a record from before the reset has a mark of its own", (
   const mark = markOf("resent", "inFlight");
   assertNotEquals(mark, markOf("resent"));
   assertNotEquals(mark, markOf("resent", "inFlight"));
+});
+
+Deno.test("a write with a record from before a restore has a mark of its own", () => {
+  const mark = markOf("bank", "unrestored");
+  assertNotEquals(mark, markOf("bank"));
+  assertNotEquals(mark, markOf("bank", "unrestored"));
 });
