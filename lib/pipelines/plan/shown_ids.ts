@@ -168,6 +168,16 @@ export function shownIds(
     : new Ids(storedId);
 }
 
+/** As the `pipelineId` of `shownIds`, for a loop over all pipelines. */
+export function shownPipelineId(
+  pipelines: Pick<PipelinesView, "get" | "withRenames">,
+  storedId: string,
+): string {
+  return pipelines.withRenames.has(storedId)
+    ? shownIds(pipelines, storedId).pipelineId
+    : storedId;
+}
+
 /** The stored ids for a pipeline that an operator names. A stored id from a log works too. */
 export function storedIds(pipelines: PipelinesView, id: string): Ids {
   const pipeline = pipelines.shownAs(id);

@@ -47,7 +47,11 @@ import type {
   Reason,
   Totals,
 } from "./types.ts";
-import { shownIds, storedIds } from "../../pipelines/plan/shown_ids.ts";
+import {
+  shownIds,
+  shownPipelineId,
+  storedIds,
+} from "../../pipelines/plan/shown_ids.ts";
 
 /** Pipelines that the overview draws. Further ones are rows of a table. */
 const overviewGraphsMax = 4;
@@ -94,7 +98,7 @@ export async function overview(
   const problems = Map.groupBy(open, ({ pipelineId }) => pipelineId);
   const facts = { survey, reach, gaps: openGaps(state), problems };
   const rankOf = ({ pipelineId, enabled }: Readonly<Pipeline>) => {
-    const id = shownIds(state.pipelines, pipelineId).pipelineId;
+    const id = shownPipelineId(state.pipelines, pipelineId);
     if (id === query.sought) return "sought";
     const severity = worstOf(problems.get(id));
     if (severity) return severity;
@@ -106,8 +110,8 @@ export async function overview(
   };
   const listed = shownPipelines(state.pipelines, reach).list();
   const isFound = (pipeline: Readonly<Pipeline>): boolean => {
-    const { pipelineId } = shownIds(state.pipelines, pipeline.pipelineId);
-    return query.finds(pipelineId, ...labelsOf(pipeline));
+    const id = shownPipelineId(state.pipelines, pipeline.pipelineId);
+    return query.finds(id, ...labelsOf(pipeline));
   };
   const found = query.sought === "" ? listed : listed.filter(isFound);
   const byRank = Object.groupBy(found, rankOf);
@@ -249,7 +253,7 @@ function rowOf(
   const { figures, isTroubled, lags, hasBacklog, hasSettled } =
     traffic.pipelines.get(id) ??
       idlePipeline;
-  const shown = shownIds(state.pipelines, id).pipelineId;
+  const shown = shownPipelineId(state.pipelines, id);
   const deadLetters = letterCount(
     letters.filter(({ pipeline }) => pipeline === shown),
   );

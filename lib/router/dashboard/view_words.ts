@@ -138,8 +138,12 @@ function shown(value: unknown, classes: AnyClasses | undefined): unknown {
   if (Array.isArray(value)) return value.map((item) => shown(item, classes));
   if (typeof value !== "object" || value === null) return value;
   const inner = typeof classes === "object" ? classes : {};
-  return Object.fromEntries(
-    Object.entries(value)
-      .map(([name, each]) => [name, shown(each, ownEntry(inner, name))]),
-  );
+  // Most fields are the numbers of plots, which the copy has already.
+  const copy: Record<string, unknown> = { ...value };
+  for (const name in copy) {
+    const each = copy[name];
+    if (typeof each === "number") continue;
+    copy[name] = shown(each, ownEntry(inner, name));
+  }
+  return copy;
 }

@@ -19,7 +19,7 @@ import { problemsWithoutWords } from "../../core/net/access/answer_words.ts";
 import type { Reach } from "../../core/net/access/reach.ts";
 import { shownText } from "../../core/net/access/service_words.ts";
 import { cursorsInWords } from "../hosting/stages/replicated_cursors.ts";
-import { shownIds } from "../../pipelines/plan/shown_ids.ts";
+import { shownPipelineId } from "../../pipelines/plan/shown_ids.ts";
 import { bannerOf } from "./banner.ts";
 import { FailingServices, type ServiceFailure } from "./failing_services.ts";
 import type { ProblemLists } from "./latest_problems.ts";
@@ -134,7 +134,7 @@ function longWaitIn(
   const pipelines = shownPipelines(state.pipelines, reach);
   const isShown = (id: string) =>
     view.kind === "pipeline"
-      ? shownIds(state.pipelines, id).pipelineId === view.graph.id
+      ? shownPipelineId(state.pipelines, id) === view.graph.id
       : pipelines.get(id) !== undefined;
   return survey.traffic.pipelines.entries()
     .filter(([id, { inFlightMs }]) => inFlightMs >= longWaitMs && isShown(id))

@@ -74,10 +74,9 @@ export function activitiesOf(
 ): Record<string, StageActivities> {
   const found = new Map<string, StageActivities>();
   for (const pipelineId of pipelineIds) {
-    const active = [...reportOf(pipelineId)?.stages ?? []].filter(([, stage]) =>
-      !isIdle(stage)
-    );
-    if (active.length === 0) continue;
+    const all = reportOf(pipelineId)?.stages;
+    if (!all || all.values().every(isIdle)) continue;
+    const active = [...all].filter(([, stage]) => !isIdle(stage));
     const stages = active.map(([id, stage]) => [id, statusOf(stage)]);
     const counts = active.map(([id, stage]) => [id, countsOf(stage, nowMs)]);
     found.set(pipelineId, {
