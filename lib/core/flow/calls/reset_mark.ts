@@ -16,15 +16,16 @@ export function resetMarkOf(
   { tracker, ports: { offsets, random } }: FlowContext,
   slots: Uint32Array,
 ): number {
-  const sources = new Set<string>(), restoredAt = offsets.restoredAt?.() ?? 0;
-  let last: PartitionWindow | undefined;
+  const restoredAt = offsets.restoredAt?.() ?? 0;
+  const windows = new Set<PartitionWindow>();
   for (let n = 0; n < slots.length; n++) {
     const window = tracker.windowOf(slots[n]!);
     if (window === undefined) continue;
     if (tracker.restoredAtOf(slots[n]!) !== restoredAt) return ownMark(random);
-    if (window === last) continue;
-    last = window;
-    const { account: { sourceId }, partition, epoch } = window;
+    windows.add(window);
+  }
+  const sources = new Set<string>();
+  for (const { account: { sourceId }, partition, epoch } of windows) {
     if (epoch !== (offsets.committed(sourceId, partition)?.epoch ?? 0)) {
       return ownMark(random);
     }
