@@ -43,7 +43,7 @@ async function load(urls: readonly string[]): Promise<void> {
   }
 }
 
-/** The state in a backup, without the number of a restore, and without the routers: those that stopped expire on their own. */
+/** Reads the state in a backup. It leaves out the number of a restore, and the routers, because stopped routers expire. */
 async function stateOf(
   backups: BackupClient,
   snapshotId: string,

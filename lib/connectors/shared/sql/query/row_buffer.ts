@@ -19,7 +19,7 @@ const columns = ["idempotencyKey", "key", "payload", "fields"] as const;
 /** What the cursors of some rows are made of. It has no payloads. */
 export class RowMarks {
   readonly hashes: RowHashes = new RowHashes();
-  /** The hashes by which an earlier pass knows the rows. */
+  /** The hash of each row without its new columns, if they are all null. An earlier pass has stored such hashes. */
   readonly former: RowHashes;
   readonly cursors: ByteWriter = new ByteWriter();
   /** The start of each value in `cursors`, and the end of the last. */
