@@ -59,6 +59,7 @@ import {
   storeReplayNotes,
 } from "./dead_letters/replay_notes.ts";
 import { followRenames } from "./follow_renames.ts";
+import { noteRestores } from "./note_restores.ts";
 
 /** Election timeouts without a leader. Then the router is not ready. */
 const leaderlessTimeoutsMax = 2;
@@ -256,6 +257,7 @@ export class RunningRouter {
     if (node.presence) started.add(node.presence).start();
     started.add(await becomeMember(options, metadata, signal));
     lastParts.add(await noteRun(options.dataDir));
+    started.add(noteRestores(node.replicated));
     // The presence stores the address itself, and Raft would refuse a second change at the same time.
     await (node.presence?.seated(signal) ?? own.announce(signal));
     // A restored host may have only an older part of its files.

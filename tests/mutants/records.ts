@@ -854,12 +854,19 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "resets: a snapshot lacks the latest restore",
-  job: "lib/router/handlers/cluster/backup_handler",
-  filter: "knows the latest restore",
+  name: "resets: a snapshot lacks a restore that another version has served",
+  job: "update/restore",
   edits: [{
-    file: "lib/router/handlers/cluster/backup_handler.ts",
-    from: "await noteRestore(replicated);",
-    to: "void noteRestore;",
+    file: "lib/router/running_router.ts",
+    from: "started.add(noteRestores(node.replicated));",
+    to: "void noteRestores;",
+  }],
+}, {
+  name: "resets: a snapshot lacks a restore of the running router",
+  job: "lib/router/note_restores",
+  edits: [{
+    file: "lib/router/note_restores.ts",
+    from: "if (!isBehind(error)) return;",
+    to: "if (isBehind(error)) return;",
   }],
 }];

@@ -5,12 +5,20 @@
  */
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Command } from "../../../../proto/messages/state.ts";
-import type { CheckpointsView } from "./checkpoints.ts";
+import { type CheckpointsView, noCheckpoint } from "./checkpoints.ts";
 
 const serviceId = "conveyor/restored";
 
-export function noteOfRestore(restoredAt: number): MessageInit<Command> {
-  return { saveCheckpoint: { serviceId, checkpointId: `${restoredAt}` } };
+/** The command that saves `restoredAt`. Undefined if the checkpoint has it. A late command cannot undo a newer one. */
+export function noteOfRestore(
+  restoredAt: number,
+  checkpoints: CheckpointsView,
+): MessageInit<Command> | undefined {
+  if (restoredAt <= notedRestore(checkpoints)) return undefined;
+  const replaces = checkpoints.get(serviceId)?.checkpointId ?? noCheckpoint;
+  return {
+    saveCheckpoint: { serviceId, checkpointId: `${restoredAt}`, replaces },
+  };
 }
 
 /** 0 if there is none. */

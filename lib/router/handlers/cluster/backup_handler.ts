@@ -13,15 +13,9 @@ import type {
   StreamSnapshotRequest,
 } from "../../../../proto/messages/backup.ts";
 import { systemClock } from "../../../base/clock.ts";
-import {
-  Code,
-  ConveyorError,
-  hasCode,
-  messageOf,
-} from "../../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
 import { requiredString } from "../../../base/options.ts";
-import { noteOfRestore } from "../../../core/cluster/state/last_restore.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import {
   BackupCheck,
@@ -261,19 +255,6 @@ export class BackupHandler implements BackupHandlers {
         .catch(() => {});
       throw error;
     }
-    await noteRestore(replicated);
-  }
-}
-
-/** The restore is done, even if this fails or the caller has left. */
-async function noteRestore(replicated: ReplicatedState): Promise<void> {
-  try {
-    const { restoredAt } = await replicated.upToDate();
-    await replicated.change("note a restore", noteOfRestore(restoredAt));
-  } catch (error) {
-    log.warn("Restore not noted: a buffer can deliver retries again", {
-      reason: messageOf(error),
-    });
   }
 }
 

@@ -2,8 +2,6 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { BackupClient } from "../../../../../clients/backup_client.ts";
 import { Code } from "../../../../../lib/base/errors.ts";
 import { requestIdKey } from "../../../../../lib/base/metadata_keys.ts";
-import { encodeCommand } from "../../../../../lib/core/cluster/state/command.ts";
-import { noteOfRestore } from "../../../../../lib/core/cluster/state/last_restore.ts";
 import { restoreIdleMs } from "../../../../../lib/core/cluster/state/restoring.ts";
 import { State } from "../../../../../lib/core/cluster/state/state.ts";
 import { Loopback } from "../../../../../lib/core/net/rpc/loopback.ts";
@@ -26,7 +24,6 @@ import { pipelineConfig } from "../../../../fixtures/flow/pipelines.ts";
 import { Feed } from "../../../../fixtures/net/feed.ts";
 import { bytesOf } from "../../../../fixtures/state/machine.ts";
 import { ServiceWatch } from "../../../../fixtures/state/registry_calls.ts";
-import { restore } from "../../../../fixtures/state/restore.ts";
 import { register } from "../../../../fixtures/state/services.ts";
 import {
   StateCluster,
@@ -43,12 +40,6 @@ const { methods } = backupService;
 
 function snapshotOf(node: StateNode): Uint8Array {
   return bytesOf(node.replicated.state.snapshot());
-}
-
-function copyOf(node: StateNode): State {
-  const copy = new State();
-  restore(copy, node.replicated.state.snapshot());
-  return copy;
 }
 
 /** A cluster with an item of each kind. */
@@ -94,30 +85,12 @@ Deno.test("a backup of a loaded cluster restores into an empty one of another si
   const { message, state } = await target.restore(uploaded);
   assert(message.includes("200 services and 1 pipelines"), message);
   assertEquals(state?.pipelineCount, 1);
-  // The restore adds only its own number.
-  const { restoredAt, checkpoints } = await node.replicated.upToDate();
-  const expected = copyOf(from.node(1));
-  expected.apply(encodeCommand(noteOfRestore(restoredAt)), {
-    atMs: checkpoints.get("conveyor/restored")!.createdAtMs,
-  });
-  for (const id of to.ids) {
-    await to.node(id).replicated.upToDate();
-    assertEquals(snapshotOf(to.node(id)), bytesOf(expected.snapshot()));
-  }
-});
-
-Deno.test("a router that starts from a later snapshot knows the latest restore", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1), backups = new BackupClient(node.calls);
-  let before = 0;
-  for (const name of ["one", "two"]) {
-    await backups.create(name);
-    await backups.restore(name);
-    const mark = node.replicated.state.latestReset("orders");
-    assert(mark > before, `mark ${mark} comes after ${before}`);
-    assertEquals(copyOf(node).latestReset("orders"), mark);
-    before = mark;
-  }
+  const expected = snapshotOf(from.node(1));
+  assertEquals(snapshotOf(node), expected);
+  await until(() =>
+    to.ids.every((id) => to.node(id).replicated.state.services.size === 200)
+  );
+  for (const id of to.ids) assertEquals(snapshotOf(to.node(id)), expected);
 });
 
 Deno.test("a restored cluster works: watchers start again, leases expire, groups get new generations", async () => {
