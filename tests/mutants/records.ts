@@ -841,8 +841,17 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "in flight",
   edits: [{
     file: "lib/core/flow/calls/reset_mark.ts",
-    from: "      return ownMark(random);\n",
-    to: "",
+    from: "      : ownMark;\n",
+    to: "      : latestReset(sourceId);\n",
+  }],
+}, {
+  name: "resets: a record gets the mark of another source in its write",
+  job: "integration/buffer/resets",
+  filter: "came together",
+  edits: [{
+    file: "lib/core/flow/stages/stage_workers.ts",
+    from: "positions.subarray(0, marked.count)",
+    to: "positions",
   }],
 }, {
   name:

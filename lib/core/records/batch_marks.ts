@@ -39,7 +39,7 @@ export function seriesOf(batchId: string): number | undefined {
   return Number.isNaN(series) ? undefined : series;
 }
 
-/** The id of a write to a buffer. `mark` is that of `resetMarkOf`. */
+/** The id of a write to a buffer. `mark` is that of `firstMarked`. */
 export function withResetMark(batchId: string, mark: number): string {
   return mark === 0 ? batchId : `${batchId}~reset${mark}`;
 }

@@ -3,9 +3,11 @@
  * Method: sinks that keep each repeat. A last record shows that nothing more comes.
  */
 import { assertEquals } from "@std/assert";
-import { SourceClient } from "@conveyor/grpc";
+import { RegistryClient, ServiceType, SourceClient } from "@conveyor/grpc";
+import { freshPartitionMin } from "../../../lib/core/limits.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { TwoSinks } from "../../fixtures/routers/two_sinks.ts";
+import { pushRaw, statuses } from "../../fixtures/services/raw_push.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 const buffer = { disk: {} };
@@ -21,6 +23,29 @@ async function send(router: EmbeddedRouter, ...orders: number[]) {
   await source.push(
     orders.map((n) => ({ id: { idempotencyKey: `order-${n}` }, json: { n } })),
   );
+}
+
+let partition = freshPartitionMin;
+
+/** A new producer sends one batch of fresh events, each with its source id. */
+async function sendBatch(
+  router: EmbeddedRouter,
+  ...orders: [sourceId: string, n: number][]
+) {
+  const traits = { freshPartition: ++partition };
+  const records = orders.map(([sourceId, n]) => ({
+    id: {
+      sourceId,
+      partition,
+      sequenceNumber: BigInt(n),
+      idempotencyKey: Uint8Array.of(n),
+    },
+    payload: new TextEncoder().encode(JSON.stringify({ n })),
+  }));
+  const acks = await pushRaw(router.url, [
+    { producerId: `${partition}`, traits, batch: { records } },
+  ]);
+  assertEquals(statuses(acks), { Accepted: orders.length });
 }
 
 /** A producer sends the orders from 1 to `last` of its log. */
@@ -86,4 +111,26 @@ Deno.test("a buffer delivers a file again whose records were in flight at the re
   shop.put(1);
   const [mail] = await shop.mended(3);
   assertEquals(mail, [1, 2, 1, 2, 3]);
+});
+
+Deno.test("a buffer drops a retry whose first attempt came together with a record of a reset source", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await using registry = await RegistryClient.connect(router.url);
+  const serviceType = ServiceType.Source;
+  for (const serviceId of ["east", "west"]) {
+    await registry.register({
+      identity: { serviceId, name: "orders", serviceType },
+      heartbeatInterval: { seconds: 600n, nanos: 0 },
+    });
+  }
+  await shop.apply({ source: "orders" }, { buffer });
+  await sendLog(router, 1);
+  await run(router, "offsets reset orders --to earliest --yes");
+  // The other two records queue behind the write of the first one.
+  await sendBatch(router, ["east", 2], ["west", 3], ["orders", 4]);
+  await sendBatch(router, ["west", 3], ["west", 5]);
+  await sendBatch(router, ["orders", 4], ["orders", 6]);
+  const [mail] = await shop.mended(6);
+  assertEquals(mail, [1, 2, 3, 4, 5, 6]);
 });

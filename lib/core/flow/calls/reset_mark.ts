@@ -7,37 +7,45 @@
  *   the source is reset in epoch 41, and sends order 7  mark 41, so it is delivered
  *   the router crashes, and order 7 comes again         mark 41, so it is a repeat
  */
-import type { Random } from "../../../base/random.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
 import type { FlowContext } from "../flow_context.ts";
 
-/** The mark for a write of the records in these slots. 0 if there is none. */
-export function resetMarkOf(
-  { tracker, ports: { offsets, random } }: FlowContext,
-  slots: Uint32Array,
-): number {
-  const restoredAt = offsets.restoredAt?.() ?? 0;
-  const windows = new Set<PartitionWindow>();
-  for (let n = 0; n < slots.length; n++) {
-    const window = tracker.windowOf(slots[n]!);
-    if (window === undefined) continue;
-    if (tracker.restoredAtOf(slots[n]!) !== restoredAt) return ownMark(random);
-    windows.add(window);
-  }
-  const sources = new Set<string>();
-  for (const { account: { sourceId }, partition, epoch } of windows) {
-    if (epoch !== (offsets.committed(sourceId, partition)?.epoch ?? 0)) {
-      return ownMark(random);
-    }
-    sources.add(sourceId);
-  }
-  return sources.values().reduce(
-    (mark, sourceId) => Math.max(mark, offsets.latestReset?.(sourceId) ?? 0),
-    0,
-  );
+/** The first records that share a mark. A write ends after them, because a retry must get the mark of its first attempt. */
+export interface MarkedRecords {
+  readonly count: number;
+  /** 0 if there is none. */
+  readonly mark: number;
 }
 
-/** For a record that was in flight at a reset or a restore. The source will send it again, so no later write may have this mark. */
-function ownMark(random: Random): number {
-  return 2 ** 32 + Math.floor(random() * 2 ** 32);
+/** For a record that was in flight at a reset or a restore. The source will send it again, so no later write may have its mark. */
+const ownMark = -1;
+
+export function firstMarked(
+  { tracker, ports: { offsets, random } }: FlowContext,
+  slots: Uint32Array,
+): MarkedRecords {
+  const restoredAt = offsets.restoredAt?.() ?? 0;
+  const latest = new Map<string, number>();
+  const known = new Map<PartitionWindow, number>();
+  const markOfWindow = (window: PartitionWindow): number => {
+    const { account: { sourceId }, partition, epoch } = window;
+    return epoch === (offsets.committed(sourceId, partition)?.epoch ?? 0)
+      ? latest.getOrInsertComputed(sourceId, latestReset)
+      : ownMark;
+  };
+  const latestReset = (sourceId: string) =>
+    offsets.latestReset?.(sourceId) ?? 0;
+  const markOf = (slot: number): number => {
+    const window = tracker.windowOf(slot);
+    if (window === undefined) return 0;
+    if (tracker.restoredAtOf(slot) !== restoredAt) return ownMark;
+    return known.getOrInsertComputed(window, markOfWindow);
+  };
+  const mark = markOf(slots[0]!);
+  let count = 1;
+  while (count < slots.length && markOf(slots[count]!) === mark) count++;
+  return {
+    count,
+    mark: mark === ownMark ? 2 ** 32 + Math.floor(random() * 2 ** 32) : mark,
+  };
 }

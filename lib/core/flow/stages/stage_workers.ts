@@ -3,7 +3,7 @@ import { writerSuffix } from "../../topology/buffer_stages.ts";
 import { cachedIn, type IsCached, LookupCache } from "../calls/lookup_cache.ts";
 import { LookupCall } from "../calls/lookup_call.ts";
 import { RelayCall } from "../calls/relay_call.ts";
-import { resetMarkOf } from "../calls/reset_mark.ts";
+import { firstMarked } from "../calls/reset_mark.ts";
 import { SinkCall } from "../calls/sink_call.ts";
 import type { PlanCall } from "../calls/stage_call.ts";
 import { TransformCall } from "../calls/transform_call.ts";
@@ -61,23 +61,21 @@ export function workersOf(stage: LaneStage): Workers {
       return { ...workers, isCached: cache && cachedIn(cache, keyFields) };
     }
     case "sink":
-      return serve(
-        stage,
-        "sink",
-        (batch, positions, instance) =>
-          new SinkCall(
-            stage.settings as typeof settings,
-            hash,
-            views,
-            tracker,
-            batch,
-            positions,
-            instance,
-            settings.id.endsWith(writerSuffix)
-              ? resetMarkOf(context, batch.slotsOf(positions))
-              : 0,
-          ),
-      );
+      return serve(stage, "sink", (batch, positions, instance) => {
+        const marked = settings.id.endsWith(writerSuffix)
+          ? firstMarked(context, batch.slotsOf(positions))
+          : undefined;
+        return new SinkCall(
+          stage.settings as typeof settings,
+          hash,
+          views,
+          tracker,
+          batch,
+          marked ? positions.subarray(0, marked.count) : positions,
+          instance,
+          marked?.mark,
+        );
+      });
     case "relay": {
       const named = { pipelineId: pipeline.id, stageId: settings.id };
       return serve(

@@ -1,5 +1,5 @@
-import { assertEquals, assertNotEquals } from "@std/assert";
-import { resetMarkOf } from "../../../../../lib/core/flow/calls/reset_mark.ts";
+import { assertEquals } from "@std/assert";
+import { firstMarked } from "../../../../../lib/core/flow/calls/reset_mark.ts";
 import type { FlowContext } from "../../../../../lib/core/flow/flow_context.ts";
 
 /** Partition 0 of "shop" was reset in epoch 41, and "bank" never. */
@@ -14,7 +14,7 @@ const records = {
 
 let draws = 0;
 
-function markOf(...names: (keyof typeof records)[]): number {
+function marked(...names: (keyof typeof records)[]) {
   const offsets = {
     committed: (id: string, partition: number) =>
       id === "shop" && partition === 0 ? { epoch: 41 } : undefined,
@@ -28,23 +28,27 @@ function markOf(...names: (keyof typeof records)[]): number {
     },
     ports: { offsets, random: () => ++draws / 100 },
   } as unknown as FlowContext;
-  return resetMarkOf(context, Uint32Array.from(names.keys()));
+  return firstMarked(context, Uint32Array.from(names.keys()));
 }
 
-Deno.test("a write has the latest reset of its sources as its mark", () => {
-  assertEquals(markOf("bank", "letter"), 0);
-  assertEquals(markOf("resent"), 41);
-  assertEquals(markOf("bank", "fresh"), 41);
+Deno.test("a write has the latest reset of its source as its mark", () => {
+  assertEquals(marked("bank", "letter"), { count: 2, mark: 0 });
+  assertEquals(marked("resent", "fresh"), { count: 2, mark: 41 });
 });
 
-Deno.test("a write with a record from before the reset has a mark of its own", () => {
-  const mark = markOf("resent", "inFlight");
-  assertNotEquals(mark, markOf("resent"));
-  assertNotEquals(mark, markOf("resent", "inFlight"));
+Deno.test("a write ends before a record with another mark", () => {
+  assertEquals(marked("bank", "fresh", "bank"), { count: 1, mark: 0 });
+  assertEquals(marked("fresh", "bank"), { count: 1, mark: 41 });
+  assertEquals(marked("resent", "inFlight"), { count: 1, mark: 41 });
+  assertEquals(marked("bank", "unrestored"), { count: 1, mark: 0 });
 });
 
-Deno.test("a write with a record from before a restore has a mark of its own", () => {
-  const mark = markOf("bank", "unrestored");
-  assertNotEquals(mark, markOf("bank"));
-  assertNotEquals(mark, markOf("bank", "unrestored"));
+Deno.test("a write of records from before a reset or a restore has a mark of its own", () => {
+  const writes = [
+    marked("inFlight", "unrestored", "resent"),
+    marked("inFlight", "inFlight"),
+    marked("unrestored", "unrestored", "bank"),
+  ];
+  assertEquals(writes.map(({ count }) => count), [2, 2, 2]);
+  assertEquals(new Set([0, 41, ...writes.map(({ mark }) => mark)]).size, 5);
 });
