@@ -28,11 +28,61 @@ export const fileMutants: readonly Mutant[] = [{
 }, {
   name: "files: a vacuum hides a delete in a Delta table in a bucket",
   edits: [{
-    file: "lib/connectors/s3/table_objects.ts",
-    from: "if (!isUnread) this.#readCount++;",
-    to: "this.#readCount = Infinity;",
+    file: "lib/connectors/s3/object_cursor.ts",
+    from: "this.#read.difference(this.#seen)",
+    to: "new Set()",
   }],
   job: "integration/s3/vacuum",
+}, {
+  name: "files: an expired commit hides a delete in a Delta table",
+  edits: [{
+    file: "lib/connectors/shared/files/delta_rewrites.ts",
+    from: "isWhole ? undefined : leftUnseen(table, commits)",
+    to: "undefined",
+  }],
+  job: "lib/connectors/shared/files/delta_rewrites",
+}, {
+  name: "files: a Delta table waits when a compaction that was seen expires",
+  edits: [{
+    file: "lib/connectors/file/table_files.ts",
+    from: "if (isSettled) this.#forgetRemoved();",
+    to: "",
+  }],
+  job: "lib/connectors/shared/files/delta_rewrites",
+}, {
+  name:
+    "files: a Delta table in a bucket waits when a compaction that was seen expires",
+  edits: [{
+    file: "lib/connectors/s3/table_objects.ts",
+    from: "if (isSettled) {",
+    to: "if (false) {",
+  }],
+  job: "integration/s3/vacuum",
+}, {
+  name: "files: a large Delta table in a bucket waits at an old delete",
+  edits: [{
+    file: "lib/connectors/s3/object_cursor.ts",
+    from: "this.#older.count < count ||",
+    to: "count > 0 ||",
+  }],
+  job: "integration/s3/large_delta",
+}, {
+  name: "files: a vacuum hides a delete in a large Delta table",
+  edits: [{
+    file: "lib/connectors/s3/object_cursor.ts",
+    from: "this.#older.count < count ||",
+    to: "",
+  }],
+  job: "integration/s3/large_delta",
+}, {
+  name:
+    "files: the removed objects of a large Delta table repeat their neighbours",
+  edits: [{
+    file: "lib/connectors/s3/source.ts",
+    from: "cursor.see(object, !isWanted)",
+    to: "cursor.see(object)",
+  }],
+  job: "integration/s3/large_delta",
 }, {
   name: "files: stored cells without types reach a function",
   edits: [{

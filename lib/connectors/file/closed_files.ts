@@ -50,6 +50,14 @@ export class ClosedFiles {
     return files.filter((file) => this.has(file)).length >= this.#spans.count;
   }
 
+  /** True if the sums show that each closed file is among these. It needs no comparison before. */
+  areProvenBy(files: Iterable<Content>): boolean {
+    const spans = new ReadSpans(this.text);
+    for (const file of files) spans.see(this.#entryOf(file));
+    spans.endListing();
+    return spans.text === this.text;
+  }
+
   /** The identities of the files. */
   keys(): Iterable<string> {
     return this.#byId.keys();

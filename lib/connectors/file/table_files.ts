@@ -17,13 +17,15 @@ export class TableFiles {
   readonly #listing: Listing;
   readonly #byPath: ReadonlyMap<string, FoundFile>;
   readonly #lost: LostFiles | undefined;
+  /** False if no file that a table has removed is among the closed files, whatever its time. */
+  readonly #mayHaveClosedRemoved: boolean;
   #sent: readonly string[] = [];
   /** True if the comparison of the closed files can show that more copies were sent. */
   #isUnsure = false;
 
   /** An open file counts even after a vacuum. */
   constructor(known: Known, listing: LakeListing) {
-    const { lake, open } = known;
+    const { lake, open, parked, closed } = known;
     this.#known = known;
     this.#listing = listing;
     const all = lake.hasLogs
@@ -34,6 +36,11 @@ export class TableFiles {
       ]
       : [];
     this.#lost = lake.hasLogs ? lostFiles(known, all) : undefined;
+    this.#mayHaveClosedRemoved = !lake.hasLogs || closed.isExact ||
+      !closed.areProvenBy(
+        listing.files.values()
+          .filter(({ id }) => !open.has(id) && !parked.has(id)),
+      );
     this.#byPath = new Map(
       all.filter(({ path }) => lake.isLogged(path)).map((it) => [it.path, it]),
     );
@@ -41,8 +48,9 @@ export class TableFiles {
 
   /** Yields the commits that change rows which were read, and returns the files to read. */
   async *choose(): AsyncGenerator<ReadGap, Listing> {
-    const { copies, originals, sent, gaps } = await this.#rewrites();
+    const { copies, originals, sent, isSettled, gaps } = await this.#rewrites();
     yield* gaps;
+    if (isSettled) this.#forgetRemoved();
     const listing = this.#listing;
     this.#sent = sent;
     this.#isUnsure = originals.size > 0 && !this.#known.closed.isExact;
@@ -66,6 +74,15 @@ export class TableFiles {
     }
   }
 
+  #forgetRemoved(): void {
+    const { lake, open, parked, waiting } = this.#known;
+    for (const [path, { id }] of this.#byPath) {
+      if (!lake.isRemoved(path)) continue;
+      open.get(id)?.close();
+      for (const files of [open, parked, waiting]) files.delete(id);
+    }
+  }
+
   #rewrites(): ReturnType<Known["lake"]["rewrites"]> {
     const found = this.#byPath.entries()
       .map(([path, file]) => [path, this.#progressOf(file)] as const);
@@ -73,11 +90,14 @@ export class TableFiles {
   }
 
   #progressOf(file: FoundFile): Progress {
-    const { open, parked, waiting, closed } = this.#known, { id } = file;
+    const { lake, open, parked, waiting, closed } = this.#known, { id } = file;
     const bookmark = open.get(id)?.bookmark ?? parked.get(id);
     if (bookmark) return bookmark.isOwed ? "begun" : "read";
     if (waiting.has(id)) return "begun";
     if (!closed.has(file)) return "unread";
+    if (!this.#mayHaveClosedRemoved && lake.isRemoved(file.path)) {
+      return "unread";
+    }
     return closed.isExact ? "read" : "begun";
   }
 }

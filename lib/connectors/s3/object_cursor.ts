@@ -55,8 +55,12 @@ export class ObjectCursor {
   readonly #skipped: Set<string>;
   /** The object in which the stored cursor ends, until it is read, skipped or gone. */
   #begun: Position & { readonly version: string } | undefined;
-  /** The begun and skipped versions that the present listing has. */
+  /** The named versions that the present listing has. */
   readonly #seen = new Set<string>();
+  /** The versions of `#read` that the last listing lacked. */
+  #gone: ReadonlySet<string> = new Set();
+  /** True if a listing lacked a begun object or one of the spans. The text no longer shows that. */
+  #hasDropped = false;
   #text: string | undefined;
 
   /** `scope` names the objects to read. A cursor of another scope is ignored. */
@@ -102,23 +106,31 @@ export class ObjectCursor {
   }
 
   /** Notes an object of a listing, and returns true if it is unread. */
-  see(object: ListedObject): boolean {
+  see(object: ListedObject, isLeftover = false): boolean {
     const version = versionOf(object);
-    if (this.#read.has(version)) return false;
-    if (this.#skipped.has(version) || version === this.#begun?.version) {
+    if (this.hasRowsOf(version) || this.#skipped.has(version)) {
       this.#seen.add(version);
-      return true;
+      return !this.#read.has(version);
     }
-    return !this.#older.see(entryOf(version));
+    return !this.#older.see(entryOf(version), isLeftover);
+  }
+
+  /** Forgets what the present listing has shown. */
+  dropListing(): void {
+    this.#seen.clear();
+    this.#older.dropListing();
   }
 
   /** Ends a complete listing, and forgets the objects that were deleted or overwritten. */
   endListing(): ListingEnd {
-    const { text, isExact: wasExact } = this.#older;
+    const { text, count, isExact: wasExact } = this.#older;
     const warnings = this.#older.endListing();
     const owed = new Set(this.#skipped);
     if (this.#begun) owed.add(this.#begun.version);
     const lost = [...owed.difference(this.#seen)];
+    this.#gone = this.#read.difference(this.#seen);
+    this.#hasDropped ||= this.#older.count < count ||
+      lost.some((version) => this.hasRowsOf(version));
     this.#seen.clear();
     for (const version of lost) this.#forget(version);
     if (text !== this.#older.text) this.#text = undefined;
@@ -140,11 +152,24 @@ export class ObjectCursor {
     return this.#read.has(version) || version === this.#begun?.version;
   }
 
-  /** Undefined if a listing with so many read objects has all that were read. Spans forget theirs, so they prove nothing. */
-  newestMsIfLacking(readCount: number): number | undefined {
-    const { size } = this.#read;
-    if (size <= readCount && size < objectsRemembered) return undefined;
-    return Math.max(...this.#read.values().map(timeOf));
+  /** Undefined if the listings had all objects that were read. */
+  get newestMsIfLacking(): number | undefined {
+    if (this.#gone.size === 0 && !this.#hasDropped) return undefined;
+    return Math.max(this.#older.toMs, ...this.#read.values().map(timeOf));
+  }
+
+  /**
+   * Forgets the objects that are gone, and those that their table has removed. With spans it keeps the latter,
+   * because they are still listed, and the sums must fit a listing.
+   */
+  forgetLeft(removed: readonly ListedObject[]): void {
+    const listed = this.#older.count === 0 ? removed.map(versionOf) : [];
+    for (const version of [...this.#gone, ...listed]) {
+      if (this.#read.delete(version)) this.#text = undefined;
+      this.#forget(version);
+    }
+    this.#gone = new Set();
+    this.#hasDropped = false;
   }
 
   isBegun(object: ListedObject): boolean {

@@ -173,8 +173,8 @@ class ObjectReader implements Reader {
     };
     const { appending } = await this.#stage.sinksBehind?.() ?? {};
     await adoptTablesAbove(bucket, lake);
+    let before = cursor.position;
     while (!signal.aborted) {
-      const before = cursor.position;
       const leftovers = new Leftovers();
       const tables = new TableObjects(lake, cursor, selectionOf(options));
       const { oldest, hasMatch, subfolders } = await unreadObjects(
@@ -182,6 +182,11 @@ class ObjectReader implements Reader {
         leftovers,
         tables,
       );
+      // Without the log of a table, the listing cannot tell which objects are left out.
+      if (lake.adopt(leftovers)) {
+        cursor.dropListing();
+        continue;
+      }
       if (appending) {
         const files = oldest
           .map((it) => ({ name: it.key, version: versionOf(it) }));
@@ -191,14 +196,15 @@ class ObjectReader implements Reader {
       const { warnings, lost, wasExact } = cursor.endListing();
       yield* reportWarnings(warnings, "objects", this.#stage);
       for (const version of lost) yield lostGap(options, version);
-      if (cursor.position !== before) {
-        yield { kind: "progress", cursor: cursor.position };
-      }
-      if (lake.adopt(leftovers) || !wasExact) continue;
+      if (!wasExact) continue;
       lake.report(leftovers);
       lake.requireRows();
       const isWhole = oldest.length < objectsListedMax;
       const objects = yield* tables.choose(oldest);
+      // This cursor lacks the objects that are gone, so it must follow their gaps.
+      if (cursor.position !== before) {
+        yield { kind: "progress", cursor: cursor.position };
+      }
       if (until && isWhole) {
         subfolders.report(this.#stage.log);
       }
@@ -232,6 +238,7 @@ class ObjectReader implements Reader {
         cursor.markRead(object);
         yield { kind: "progress", cursor: cursor.text };
       }
+      before = cursor.position;
       this.#refusals = refusals;
       this.#fetchesAlone = false;
       if (until && isWhole) {
@@ -289,7 +296,7 @@ async function unreadObjects(
       else subfolders.see(object);
       if (object.size === 0 || !selection.fits(object.key)) return false;
       // Stored spans can count leftovers too, so the cursor must see them.
-      const isUnread = cursor.see(object);
+      const isUnread = cursor.see(object, !isWanted);
       tables.see(object, isUnread);
       return isUnread && isWanted;
     });

@@ -1,5 +1,5 @@
 /** Keeps an `s3` source from reading rows that a Delta table has only moved to other objects. */
-import type { SourceEvent } from "../shared/contract/contract.ts";
+import type { ReadGap } from "../shared/contract/contract.ts";
 import type { LostFiles, Progress } from "../shared/files/delta_rewrites.ts";
 import type { Lake } from "../shared/files/lake.ts";
 import type { ListedObject } from "./bucket.ts";
@@ -13,7 +13,6 @@ export class TableObjects {
   readonly #objects = new Map<string, ListedObject>();
   readonly #progress = new Map<string, Progress>();
   readonly #selection: KeySelection;
-  #readCount = 0;
 
   constructor(lake: Lake, cursor: ObjectCursor, selection: KeySelection) {
     this.#selection = selection;
@@ -23,7 +22,6 @@ export class TableObjects {
 
   /** Takes a matching object, also one that its table has removed. */
   see(object: ListedObject, isUnread: boolean): void {
-    if (!isUnread) this.#readCount++;
     if (!this.#lake.isLogged(object.key)) return;
     const rest = this.#cursor.isBegun(object) ? "begun" : "unread";
     this.#objects.set(object.key, object);
@@ -33,17 +31,21 @@ export class TableObjects {
   /** Yields the commits that change rows which were read, and returns the objects to read in place of `unread`. */
   async *choose(
     unread: readonly ListedObject[],
-  ): AsyncGenerator<SourceEvent, readonly ListedObject[]> {
-    const cursor = this.#cursor, progress = this.#progress;
-    const { copies, originals, sent, gaps } = await this.#lake.rewrites(
+  ): AsyncGenerator<ReadGap, readonly ListedObject[]> {
+    const lake = this.#lake, cursor = this.#cursor, progress = this.#progress;
+    const { copies, originals, sent, isSettled, gaps } = await lake.rewrites(
       progress,
       this.#lost(),
     );
     yield* gaps;
     const listed = (keys: readonly string[]) =>
       keys.flatMap((key) => this.#objects.get(key) ?? []);
+    if (isSettled) {
+      const known = [...progress.keys()]
+        .filter((key) => progress.get(key) !== "unread");
+      cursor.forgetLeft(listed(known.filter((key) => lake.isRemoved(key))));
+    }
     for (const object of listed(sent)) cursor.markRead(object);
-    if (sent.length > 0) yield { kind: "progress", cursor: cursor.position };
     return [
       ...listed([...originals].filter((key) => progress.get(key) !== "read")),
       ...unread.filter(({ key }) => !copies.has(key)),
@@ -51,7 +53,7 @@ export class TableObjects {
   }
 
   #lost(): LostFiles | undefined {
-    const newestMs = this.#cursor.newestMsIfLacking(this.#readCount);
+    const newestMs = this.#cursor.newestMsIfLacking;
     if (newestMs === undefined) return undefined;
     const { prefix, fits } = this.#selection;
     return { newestMs, matches: (key) => key.startsWith(prefix) && fits(key) };

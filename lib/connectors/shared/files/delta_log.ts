@@ -58,6 +58,12 @@ export class DeltaLog {
     return this.#mapsColumns ? "it maps its columns to other names" : undefined;
   }
 
+  /** The version of the oldest commit, or of the checkpoint if all have expired. */
+  get oldestVersion(): number {
+    const oldest = this.#commitFiles.at(-1) ?? this.#last;
+    return oldest ? versionOf(oldest) : 0;
+  }
+
   /** False for all files if the log is unreadable. */
   lacks(path: string): boolean {
     return !this.#fault && path.endsWith(".parquet") && !this.#files.has(path);

@@ -8,6 +8,9 @@
  *   compacts a and b into c     a             b is read in place of c. At the next listing, c counts as read
  *   deletes rows: a becomes c   a             a gap, because the sinks have those rows
  *   the same, and a vacuum      a lost file   a gap, because the lost file can be a
+ *   has expired, and took a     a             a gap, because a checkpoint does not say where the rows of a are
+ *
+ * The cursor then forgets a. Otherwise a would look like the last case when its commit expires.
  */
 
 /** What the cursor says about a file. */
@@ -29,6 +32,15 @@ export interface Rewrites {
   readonly sent: string[];
   /** Replaced files that stand for the other copies. The source treats them as files of the table. */
   readonly originals: Set<string>;
+  /** True if no unread file has copies of sent rows. The cursor can then forget the files that have left. */
+  readonly isSettled: boolean;
+}
+
+export interface Changes {
+  /** The last commit that has deleted or changed rows which can have been read. */
+  readonly change: Commit | undefined;
+  /** Set if an expired commit can have done that. It has the paths of the files, unless they are lost. */
+  readonly expired: readonly string[] | undefined;
 }
 
 /** The cursor has files that the folder lacks. It has no paths, so each vacuumed file can be one of them. */
@@ -50,12 +62,9 @@ export interface Table {
 
 type Replacement = Pick<Commit, "added" | "removed">;
 
-/** `change` is the last commit that has deleted or changed rows which can have been read. */
-export async function rewritesOf(
-  table: Table,
-): Promise<Rewrites & { readonly change: Commit | undefined }> {
+export async function rewritesOf(table: Table): Promise<Rewrites & Changes> {
   const { files } = table, isKnown = knownIn(files);
-  const commits = await openCommits(table);
+  const { commits, isWhole } = await openCommits(table);
   /** For each copy, the files that it comes from. They are no copies. */
   const origins = new Map<string, readonly string[]>();
   const originsOf = (path: string) => origins.get(path) ?? [path];
@@ -75,44 +84,68 @@ export async function rewritesOf(
     if (from.every((path) => files.get(path) === "read")) sent.push(...paths);
     else for (const path of from) originals.add(path);
   }
-  return { copies, sent, originals, change: lastChange(table, commits) };
+  const { change, holders } = followSentRows(table, commits);
+  const isSettled = originals.size === 0 &&
+    !holders.difference(new Set(sent)).values()
+      .some((path) => table.has(path) && files.get(path) === "unread");
+  const expired = isWhole ? undefined : leftUnseen(table, commits);
+  return { copies, sent, originals, isSettled, change, expired };
 }
 
-function lastChange(
+/** Undefined if each file of the cursor is in the table, or has left it by one of the commits. */
+function leftUnseen(
+  { files, lost, has }: Table,
+  commits: readonly Commit[],
+): readonly string[] | undefined {
+  const removed = new Set(commits.flatMap(({ removed }) => removed));
+  const paths = files.keys().filter(knownIn(files))
+    .filter((path) => !has(path) && !removed.has(path)).toArray();
+  return lost || paths.length > 0 ? paths : undefined;
+}
+
+/** `holders` are the files into which compactions have copied sent rows. */
+function followSentRows(
   { files, lost }: Table,
   commits: readonly Commit[],
-): Commit | undefined {
-  const isKnown = knownIn(files), copies = new Set<string>();
+): Pick<Changes, "change"> & { readonly holders: ReadonlySet<string> } {
+  const isKnown = knownIn(files), holders = new Set<string>();
   const passed = commits.findLastIndex(({ added }) => added.some(isKnown));
   let change: Commit | undefined;
   for (const [at, commit] of commits.entries()) {
     const hasSentRows = (path: string): boolean =>
-      isKnown(path) || copies.has(path) ||
+      isKnown(path) || holders.has(path) ||
       isAfterLastRead(commit, lost) && !files.has(path) && lost!.matches(path);
     if (commit.changesData) {
       if (at > passed && commit.removed.some(hasSentRows)) change = commit;
       continue;
     }
     for (const { added, removed } of byFolder(commit)) {
-      if (removed.some(hasSentRows)) added.forEach((it) => copies.add(it));
+      if (removed.some(hasSentRows)) added.forEach((it) => holders.add(it));
     }
   }
-  return change;
+  return { change, holders };
 }
 
 function isAfterLastRead(commit: Commit, lost: LostFiles | undefined): boolean {
   return commit.modifiedMs >= (lost?.newestMs ?? Infinity);
 }
 
-/** The commits since the last one that the source has begun, and since those of all unread files. The oldest is first. */
-async function openCommits(table: Table): Promise<Commit[]> {
+/**
+ * The commits since the last one that the source has begun, and since those of all unread files. The oldest is first.
+ * `isWhole` is false if commits can have expired before the source has seen them.
+ */
+async function openCommits(
+  table: Table,
+): Promise<{ commits: Commit[]; isWhole: boolean }> {
   const { files, lost, has, commits } = table;
   const isKnown = knownIn(files), open: Commit[] = [];
   const hasKnown = files.keys().some(isKnown);
-  if (!hasKnown && !lost) return open;
+  if (!hasKnown && !lost) return { commits: open, isWhole: true };
   const sought = new Set(files.keys().filter((it) => has(it) && !isKnown(it)));
-  let hasBegun = false;
+  let hasBegun = false, isWhole = false;
   for await (const commit of commits) {
+    isWhole ||= commit.version === 0 ||
+      lost !== undefined && !isAfterLastRead(commit, lost);
     if (!hasKnown && !isAfterLastRead(commit, lost)) break;
     open.push(commit);
     hasBegun ||= commit.added.some(isKnown);
@@ -123,7 +156,7 @@ async function openCommits(table: Table): Promise<Commit[]> {
     }
     if (hasBegun && sought.size === 0) break;
   }
-  return open.reverse();
+  return { commits: open.reverse(), isWhole: isWhole || hasBegun };
 }
 
 function knownIn(files: Table["files"]): (path: string) => boolean {

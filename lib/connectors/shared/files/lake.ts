@@ -9,7 +9,7 @@ import { advised, ofSource } from "../../../base/problem.ts";
 import type { ReadGap } from "../contract/contract.ts";
 import { DeltaLog, type ListLog } from "./delta_log.ts";
 import {
-  type Commit,
+  type Changes,
   type LostFiles,
   type Progress,
   type Rewrites,
@@ -136,6 +136,7 @@ export class Lake {
   ): Promise<Rewrites & { readonly gaps: readonly ReadGap[] }> {
     const copies = new Set<string>(), originals = new Set<string>();
     const sent: string[] = [], gaps: ReadGap[] = [];
+    const settled: boolean[] = [];
     const byRoot = Map.groupBy(found, ([it]) => this.#logsOver(it).at(-1)![0]);
     for (const [root, { log }] of this.#tables) {
       if (!log) continue;
@@ -149,9 +150,12 @@ export class Lake {
       for (const path of table.copies) copies.add(root + path);
       for (const path of table.originals) originals.add(root + path);
       for (const path of table.sent) sent.push(root + path);
-      if (table.change) gaps.push(changeGap(root, table.change));
+      settled.push(table.isSettled);
+      const gap = gapOf(root, table, lost && log.oldestVersion);
+      if (gap) gaps.push(gap);
     }
-    return { copies, originals, sent, gaps };
+    const isSettled = settled.length > 0 && settled.every(Boolean);
+    return { copies, originals, sent, isSettled, gaps };
   }
 
   /** With the start of the paths of each table. The outermost is first. */
@@ -247,16 +251,31 @@ export class Lake {
   }
 }
 
-function changeGap(root: string, { version, modifiedMs }: Commit): ReadGap {
-  return {
+/** Lost files have no paths, so the start of the log names their gap. */
+function gapOf(
+  root: string,
+  { change, expired }: Changes,
+  oldestVersion: number | undefined,
+): ReadGap | undefined {
+  const table = `the Delta table ${quote(root || "./")}`;
+  const gap = (id: string, cause: string): ReadGap => ({
     kind: "gap",
-    id: `delta ${crc32(root)} ${version} ${modifiedMs}`,
-    what: `Commit ${version} of the Delta table ${
-      quote(root || "./")
-    } deletes or changes rows that may have been read. The source sends no deletes, and would send the other rows of those files again`,
+    id: `delta ${crc32(root)} ${id}`,
+    what:
+      `${cause}. The source sends no deletes, and would send the other rows of those files again`,
     wayOut: "For an exact copy, load the table again into an empty target",
     onGap: "stop",
-  };
+  });
+  if (change) {
+    return gap(
+      `${change.version} ${change.modifiedMs}`,
+      `Commit ${change.version} of ${table} deletes or changes rows that may have been read`,
+    );
+  }
+  return expired && gap(
+    `expired ${crc32(expired.toSorted().join())} ${oldestVersion ?? ""}`,
+    `Commits of ${table} have expired, and may have deleted or changed rows of files that were read`,
+  );
 }
 
 /** The number of folders before the pairs at the end. */

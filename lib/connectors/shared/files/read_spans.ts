@@ -48,6 +48,8 @@ interface Span {
   /** The entries of the present listing. Times are kept only while `hashes` is undefined. */
   seen: number[];
   seenMs: number[];
+  /** Those of `seen` that the source leaves out now. They can have been read before. */
+  leftovers: number[];
 }
 
 const modulus = 2 ** 48;
@@ -106,12 +108,22 @@ export class ReadSpans {
   }
 
   /** Notes an entry of a listing, and returns true if it was read. Equal times come in the order of reading. */
-  see(entry: Entry): boolean {
+  see(entry: Entry, isLeftover = false): boolean {
     if (!this.has(entry)) return false;
     const span = this.#spans[this.#indexOf(entry.ms)]!;
     span.seen.push(entry.hash);
     if (span.hashes === undefined) span.seenMs.push(entry.ms);
+    if (isLeftover) span.leftovers.push(entry.hash);
     return true;
+  }
+
+  /** Forgets what the present listing has shown. */
+  dropListing(): void {
+    for (const span of this.#spans) {
+      span.seen = [];
+      span.seenMs = [];
+      span.leftovers = [];
+    }
   }
 
   /** Ends a complete listing. Entries that it did not have are forgotten. */
@@ -139,9 +151,8 @@ export class ReadSpans {
         span.isSorted = false;
         this.#text = undefined;
       }
-      span.seen = [];
-      span.seenMs = [];
     }
+    this.dropListing();
     this.#spans = this.#spans.filter(({ count }) => count > 0);
     const fromMs = unsure[0]?.fromMs ?? 0, toMs = unsure.at(-1)?.toMs ?? 0;
     const id = unsure[0] ? textOf(unsure[0]).slice(1) : "";
@@ -189,9 +200,13 @@ export class ReadSpans {
   }
 }
 
-/** The listed hashes that give the sum: all, all but one, or the oldest. */
-function provenPart({ seen, seenMs, count, sum }: Span): number[] | undefined {
+/** The listed hashes that give the sum: all, all but the leftovers, all but one, or the oldest. */
+function provenPart(span: Span): number[] | undefined {
+  const { seen, seenMs, count, sum } = span;
   if (seen.length < count) return undefined;
+  const leftovers = new Set(span.leftovers);
+  const wanted = seen.filter((hash) => !leftovers.has(hash));
+  if (wanted.length === count && sumOf(wanted) === sum) return wanted;
   if (seen.length === count + 1) {
     const added = seen.indexOf((sumOf(seen) - sum + modulus) % modulus);
     if (added >= 0) return seen.toSpliced(added, 1);
@@ -212,6 +227,7 @@ function spanAt(ms: number): Span {
     isSorted: false,
     seen: [],
     seenMs: [],
+    leftovers: [],
   };
 }
 

@@ -1,58 +1,39 @@
 import { assertEquals } from "@std/assert";
 import { Follower } from "../../../../fixtures/drivers/file_follower.ts";
-import { parquetOf } from "../../../../fixtures/formats/parquet_bytes.ts";
+import {
+  DeltaTable,
+  expiries,
+} from "../../../../fixtures/formats/delta_table.ts";
 import { inFolder } from "../../../../fixtures/process/in_folder.ts";
 
-/** A Delta table. The name of a file has one letter for each of its rows. */
-class Table {
+class Table extends DeltaTable {
   readonly #folder: string;
-  #version = 0;
   #cursor = "";
   options = {};
-  gaps: string[] = [];
 
   constructor(folder: string) {
+    super();
     this.#folder = folder;
     Deno.mkdirSync(`${folder}/_delta_log`);
   }
 
-  async commit(removed: string[], added: string[], dataChange = true) {
-    const seconds = 1_700_000_000 + this.#version;
-    const write = (name: string, bytes: Uint8Array) => {
-      Deno.writeFileSync(`${this.#folder}/${name}`, bytes);
-      Deno.utimeSync(`${this.#folder}/${name}`, seconds, seconds);
-    };
-    for (const name of added) {
-      write(`${name}.parquet`, await parquetOf([...name].map((n) => ({ n }))));
-    }
-    const file = (name: string) => ({ path: `${name}.parquet`, dataChange });
-    const actions = [
-      ...removed.map((name) => ({ remove: file(name) })),
-      ...added.map((name) => ({ add: file(name) })),
-    ];
-    const name = `${this.#version++}`.padStart(20, "0");
-    const lines = actions.map((each) => JSON.stringify(each)).join("\n");
-    write(`_delta_log/${name}.json`, new TextEncoder().encode(lines));
+  protected async write(path: string, bytes: Uint8Array): Promise<void> {
+    const seconds = 1_700_000_000 + this.version;
+    await Deno.writeFile(`${this.#folder}/${path}`, bytes);
+    await Deno.utime(`${this.#folder}/${path}`, seconds, seconds);
   }
 
-  vacuum(...names: string[]): void {
-    for (const name of names) {
-      Deno.removeSync(`${this.#folder}/${name}.parquet`);
-    }
+  protected remove(path: string): Promise<void> {
+    return Deno.remove(`${this.#folder}/${path}`);
   }
 
-  /** The rows of two passes after a restart. */
-  async read(): Promise<string> {
+  /** Two passes. */
+  protected async readAll() {
     const path = `${this.#folder}/*.parquet`;
     using follower = new Follower(path, this.#cursor, this.options);
     const rows = [...await follower.read(), ...await follower.read()];
     this.#cursor = follower.cursor;
-    this.gaps = [
-      ...new Set(
-        follower.gaps.map((it) => `${it.onGap} ${it.what.slice(0, 8)}`),
-      ),
-    ];
-    return rows.map((row) => JSON.parse(row).n).sort().join("");
+    return { rows, gaps: follower.gaps };
   }
 }
 
@@ -65,13 +46,13 @@ Deno.test("a compaction of a Delta table sends only the unread rows", () =>
     assertEquals(await table.read(), "abc");
     await table.commit(["ab", "c"], ["abc"], false);
     assertEquals(await table.read(), "");
-    table.vacuum("a", "b", "ab", "c");
+    await table.vacuum("a", "b", "ab", "c");
     await table.commit([], ["d"]);
     await table.commit(["abc", "d"], ["abcd"], false);
     await table.commit([], ["e"]);
     await table.commit(["abcd", "e"], ["abcde"], false);
     assertEquals(await table.read(), "de");
-    table.vacuum("abc", "d", "abcd", "e");
+    await table.vacuum("abc", "d", "abcd", "e");
     assertEquals([await table.read(), table.gaps], ["", []]);
   }));
 
@@ -82,7 +63,7 @@ Deno.test("a compaction of a Delta table loses no row that a vacuum has taken un
     assertEquals(await table.read(), "a");
     await table.commit([], ["b"]);
     await table.commit(["a", "b"], ["ab"], false);
-    table.vacuum("b");
+    await table.vacuum("b");
     assertEquals(await table.read(), "ab");
   }));
 
@@ -100,10 +81,7 @@ Deno.test("a delete in a Delta table is a gap only if its rows were read", () =>
     assertEquals([await table.read(), table.gaps], ["", []]);
   }));
 
-/**
- * Steps, and the commit of the gap that the last read must give. `a>b` changes data, `a=b` compacts, `-a` is a
- * vacuum, and `!` is a read.
- */
+/** Steps, and the commit of the gap that the last read must give. */
 const vacuums: Readonly<Record<string, readonly [string, number?]>> = {
   "some rows of a file": [">ab,c ! ab>a -ab", 1],
   "a whole file": [">a,b ! a> -a", 1],
@@ -123,13 +101,19 @@ for (const [name, [steps, version]] of Object.entries(vacuums)) {
     inFolder(async (folder) => {
       const table = new Table(folder);
       table.options = { exclude: ["x.parquet"] };
-      for (const step of `${steps} !`.split(" ")) {
-        const [before, after] = step.split(/[>=-]/)
-          .map((names) => names.match(/\w+/g) ?? []);
-        if (step === "!") await table.read();
-        else if (step[0] === "-") table.vacuum(...after!);
-        else await table.commit(before!, after!, step.includes(">"));
-      }
+      await table.play(steps);
       assertEquals(table.gaps, version ? [`stop Commit ${version}`] : []);
+    }));
+}
+
+for (const [name, [steps, rows, waits]] of Object.entries(expiries)) {
+  Deno.test(`an expired commit of a Delta table neither hides nor makes a gap: ${name}`, () =>
+    inFolder(async (folder) => {
+      const table = new Table(folder);
+      assertEquals([await table.play(steps), table.gaps], [
+        rows,
+        waits ? ["stop Commits "] : [],
+      ]);
+      assertEquals([await table.read(), table.gaps], ["", []]);
     }));
 }
