@@ -486,6 +486,14 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "querySpansMax",
   }],
 }, {
+  name: "query misses a row that changes back after an interrupted pass",
+  job: "lib/connectors/shared/sql/query/reader",
+  edits: [{
+    file: "lib/connectors/shared/sql/query/pass.ts",
+    from: "start.spans, start.passed",
+    to: "start.spans",
+  }],
+}, {
   name: "clickhouse acknowledges an asynchronous insert before it is stored",
   job: "integration/clickhouse/mock_server",
   edits: [{

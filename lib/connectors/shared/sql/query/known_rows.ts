@@ -2,12 +2,18 @@
 /**
  * Finds the rows of a pass that earlier passes have sent. A run of rows counts as sent only if it equals a
  * whole span, and each span counts once. So a changed span repeats its other rows, and never hides a row.
+ *
+ * A pass finds the row b changed to B, sends it, and is interrupted. Its cursor has the spans `a B` that it has
+ * passed, and the older spans `b c`. If B is changed back, the span b would hide that. So the older spans count only
+ * after the last passed one is found.
  */
 import { querySpansMax } from "./limits.ts";
 import type { RowHashes, Span } from "./spans.ts";
 
 interface Entry {
   readonly span: Span;
+  /** The number of the row from which the span counts. */
+  readonly countsAt: number;
   /** The number of the row at which the pass has found the span. */
   foundAt: number;
 }
@@ -20,20 +26,17 @@ export interface Sorted {
 }
 
 export class KnownRows {
-  readonly #entries: readonly Entry[];
+  readonly #entries: Entry[] = [];
+  /** The spans that count only after the last entry is found. */
+  #older: readonly Span[];
   /** The spans that are not found yet, by the low half of their first hash. The earliest is last. */
   readonly #open = new Map<number, Entry[]>();
 
-  constructor(spans: readonly Span[]) {
+  constructor(spans: readonly Span[], passed: number = spans.length) {
     // Each interrupted pass can leave changed spans behind. The rows of a dropped span are sent again.
-    this.#entries = spans.slice(0, 3 * querySpansMax)
-      .map((span) => ({ span, foundAt: Infinity }));
-    for (const entry of this.#entries.toReversed()) {
-      const { firstLow } = entry.span;
-      if (!this.#open.get(firstLow)?.push(entry)) {
-        this.#open.set(firstLow, [entry]);
-      }
-    }
+    const kept = spans.slice(0, 3 * querySpansMax);
+    this.#add(kept.slice(0, passed), 0);
+    this.#older = kept.slice(passed);
   }
 
   /** Sorts `count` rows, numbered from `first`. Without `mayWait`, all are decided. */
@@ -59,6 +62,10 @@ export class KnownRows {
           entry.foundAt = first + i;
           entries!.splice(entries!.lastIndexOf(entry), 1);
           if (entries!.length === 0) open.delete(span.firstLow);
+          if (entry === this.#entries.at(-1)) {
+            this.#add(this.#older, first + to);
+            this.#older = [];
+          }
           i = to - 1;
           continue;
         }
@@ -68,9 +75,24 @@ export class KnownRows {
     return { end: count, unsent };
   }
 
-  /** The spans that were not found before the row with this number. */
+  /** The spans that count, and were not found before the row with this number. */
   missingAt(row: number): readonly Span[] {
-    return this.#entries.filter(({ foundAt }) => foundAt >= row)
+    return this.#entries.filter((it) => it.countsAt <= row && it.foundAt >= row)
       .map(({ span }) => span);
+  }
+
+  #add(spans: readonly Span[], countsAt: number): void {
+    const entries = spans.map((span) => ({
+      span,
+      countsAt,
+      foundAt: Infinity,
+    }));
+    this.#entries.push(...entries);
+    for (const entry of entries.reverse()) {
+      const { firstLow } = entry.span;
+      if (!this.#open.get(firstLow)?.push(entry)) {
+        this.#open.set(firstLow, [entry]);
+      }
+    }
   }
 }

@@ -49,7 +49,7 @@ export class Pass {
   constructor(start: Position, parts: PassParts) {
     this.#parts = parts;
     this.#start = start;
-    this.#known = new KnownRows(start.spans);
+    this.#known = new KnownRows(start.spans, start.passed);
     this.#trail = { floor: start.floor, spans: [] };
     this.#rise = { row: 0, floor: start.floor };
     this.#sent = start.sent;
@@ -58,7 +58,13 @@ export class Pass {
   /** The position after the last `read`. */
   get end(): Position {
     const { floor } = this.#rise, spans = this.#earlier;
-    return { ...this.#start, sent: this.#sent, floor, spans };
+    return {
+      ...this.#start,
+      sent: this.#sent,
+      floor,
+      spans,
+      passed: undefined,
+    };
   }
 
   /** The number of rows in the spans of earlier passes that this pass has not found. */
@@ -113,11 +119,16 @@ export class Pass {
     const cursorAfter = (i: number): string => {
       const to = unsent[i]! + 1;
       const { floor, spans } = trailAfter(trail, marks, to, rise, spansMax);
+      const passed = [...earlier, ...spans];
+      const older = known.missingAt(marks.first + to);
+      // The rows of a whole result have no order.
+      const hasBoth = !start.pass && passed.length > 0 && older.length > 0;
       return cursorOf({
         ...start,
         sent: sent + i + 1,
         floor,
-        spans: [...earlier, ...spans, ...known.missingAt(marks.first + to)],
+        spans: [...passed, ...older],
+        passed: hasBoth ? passed.length : undefined,
       });
     };
     yield { kind: "records", batch: typed?.(batch) ?? batch, cursorAfter };

@@ -11,6 +11,8 @@ export interface Position {
   readonly floor?: string | undefined;
   /** The rows that were sent and will be read again. */
   readonly spans: readonly Span[];
+  /** Set in an unfinished pass with a cursor column: it has passed so many of the spans, and the others are older. */
+  readonly passed?: number | undefined;
   readonly nextFloor?: NextFloor | undefined;
   /** Without a cursor column: the random name of an unfinished pass, or the time at which the pass ended. */
   readonly pass?: string | undefined;
@@ -34,9 +36,9 @@ export function firstPosition(source: string): Position {
 /** `queryWords` reads the first member of the JSON. */
 export function cursorOf(position: Position): string {
   const { source, sent, floor, endedMs, pass, nextFloor, refilled } = position;
-  const spans = spansText(position.spans), { width } = position;
+  const spans = spansText(position.spans), { width, passed } = position;
   const rest = { floor, endedMs, pass, nextFloor, spans, refilled, width };
-  return `query:${source}:${sent}:${JSON.stringify(rest)}`;
+  return `query:${source}:${sent}:${JSON.stringify({ ...rest, passed })}`;
 }
 
 /** Undefined for the cursor of another kind of source. */
