@@ -164,4 +164,12 @@ export const neighbourMutants: readonly Mutant[] = [{
     from: "shownRelated(related, reach)",
     to: "related",
   }],
+}, {
+  name: "neighbours: a router starts all its Workers in one turn",
+  job: "lib/router/hosting/worker/spaced_starts",
+  edits: [{
+    file: "lib/router/hosting/stages/connector_workers.ts",
+    from: "= spacedStarts(startThread),",
+    to: "= (void spacedStarts, startThread),",
+  }],
 }];

@@ -20,8 +20,10 @@ import {
 import type { Spec } from "../../../connectors/shared/contract/definition.ts";
 import { Link, type LinkPort } from "../worker/link.ts";
 import { SharedPort } from "../worker/shared_port.ts";
+import { spacedStarts } from "../worker/spaced_starts.ts";
 import {
   requireWorkerPermissions,
+  type StartThread,
   startThread,
   type Thread,
   type ThreadSetup,
@@ -82,8 +84,14 @@ export class ConnectorWorkers {
   );
   readonly #backlogs: BigInt64Array = sharedCounts();
   readonly #youngMib: number | undefined;
+  readonly #startThread: StartThread;
 
-  constructor(grants: Pick<Grants, "workerHosts">, youngMib?: number) {
+  constructor(
+    grants: Pick<Grants, "workerHosts">,
+    youngMib?: number,
+    start: StartThread = spacedStarts(startThread),
+  ) {
+    this.#startThread = start;
     this.#youngMib = youngMib;
     this.#hosts = grants.workerHosts;
     if (this.#hosts) requireWorkerPermissions();
@@ -145,6 +153,7 @@ export class ConnectorWorkers {
     const worker: ConnectorWorker = new ConnectorWorker(
       { name, youngMib: this.#youngMib, startsProcesses },
       this.#hosts,
+      this.#startThread,
       () => {
         this.#workers.delete(worker);
         this.#spares = this.#spares.filter((each) => each !== worker);
@@ -174,13 +183,14 @@ export class ConnectorWorker {
   constructor(
     setup: Omit<ThreadSetup, "port">,
     hosts: Grants["workerHosts"],
+    start: StartThread,
     ended: () => void,
   ) {
     this.group = setup.name;
     this.#ended = ended;
     const crashed = (reason: string): void => this.#crashed(reason);
     const { port1, port2: port } = new MessageChannel();
-    this.#thread = startThread({ ...setup, port }, hosts, crashed);
+    this.#thread = start({ ...setup, port }, hosts, crashed);
     this.#link = new Link<CrashCalls, WorkerCalls>(port1 as LinkPort, {
       crashed,
     });

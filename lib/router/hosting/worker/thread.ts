@@ -31,6 +31,8 @@ export interface Thread {
   terminate(): unknown;
 }
 
+export type StartThread = typeof startThread;
+
 /** `hosts` are all that the thread may dial. `failed` reports a thread that has ended by itself. */
 export function startThread(
   setup: ThreadSetup,
