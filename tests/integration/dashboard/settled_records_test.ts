@@ -120,7 +120,7 @@ test(
     await producer.during(pause(10_000));
     await click(page, "Pause");
     await shows(page, ".bar .badge", "paused");
-    await pause(40_000);
+    await shows(page, ".plot.rate strong", /^0\/s$/);
     await click(page, "Resume");
     await shows(page, "button", "Pause");
 
