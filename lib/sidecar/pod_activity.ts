@@ -5,8 +5,8 @@ import { activitiesOf } from "../router/handlers/stage_status.ts";
 
 /** All pipelines that have had records or have a problem. */
 export function podActivity(
-  flow: Pick<Flow, "countedPipelineIds" | "totals">,
+  flow: Pick<Flow, "reportedIds" | "totals">,
   nowMs?: number,
 ): Record<string, StageActivities> {
-  return activitiesOf(flow.countedPipelineIds, (id) => flow.totals(id), nowMs);
+  return activitiesOf(flow.reportedIds, (id) => flow.totals(id), nowMs);
 }

@@ -90,6 +90,16 @@ export class StageCounters {
   }
 }
 
+/** True if a stage has finished a record, or has failed. */
+export function hasCounts(
+  { processed, errors, deadLettered, dropped }: Pick<
+    StageCounters,
+    "processed" | "errors" | "deadLettered" | "dropped"
+  >,
+): boolean {
+  return processed + errors + deadLettered + dropped > 0;
+}
+
 /** The counters of a pipeline's stages, by stage id. Those of the newest version come last. */
 export type PipelineCounters = Map<string, StageCounters>;
 

@@ -138,12 +138,14 @@ function shown(value: unknown, classes: AnyClasses | undefined): unknown {
   if (Array.isArray(value)) return value.map((item) => shown(item, classes));
   if (typeof value !== "object" || value === null) return value;
   const inner = typeof classes === "object" ? classes : {};
-  // Most fields are the numbers of plots, which the copy has already.
-  const copy: Record<string, unknown> = { ...value };
-  for (const name in copy) {
-    const each = copy[name];
-    if (typeof each === "number") continue;
-    copy[name] = shown(each, ownEntry(inner, name));
+  // Most objects are the points of plots, which have no text and need no copy.
+  const fields = value as Record<string, unknown>;
+  let copy: typeof fields | undefined;
+  for (const name in fields) {
+    const each = fields[name];
+    if (typeof each === "number" || each === null) continue;
+    const seen = shown(each, ownEntry(inner, name));
+    if (seen !== each) (copy ??= { ...fields })[name] = seen;
   }
-  return copy;
+  return copy ?? value;
 }

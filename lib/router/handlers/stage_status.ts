@@ -1,4 +1,5 @@
 /** Computes the status of a stage for operators, from one process or from several. */
+import { hasCounts } from "../../core/flow/counters.ts";
 import type { Failure } from "../../core/flow/failure.ts";
 import type {
   PipelineReport,
@@ -61,9 +62,8 @@ export const idleStatus: StageStatus = {
 
 /** Whether a stage has had no records and no problem. */
 function isIdle(stage: StageReport): boolean {
-  const { processed, buffered, errors, deadLettered, dropped } = stage;
-  return processed + buffered + errors + deadLettered + dropped === 0 &&
-    stage.oldestMs === 0 && stage.trouble === undefined;
+  return !hasCounts(stage) && stage.buffered === 0 && stage.oldestMs === 0 &&
+    stage.trouble === undefined;
 }
 
 /** The stages that have had records or have a problem, by pipeline id. */

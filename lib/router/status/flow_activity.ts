@@ -78,8 +78,10 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   /** All pipelines that have had records or have a problem. */
   pipelines(): Record<string, StageActivities> {
     const troubles = this.#pulls.troubles();
+    // A source that cannot be pulled may never have sent a record.
+    const pulling = troubles.size > 0 ? this.#flow.pipelineIds : [];
     return activitiesOf(
-      this.#flow.countedPipelineIds,
+      new Set([...this.#flow.reportedIds, ...pulling]),
       (id) => this.#withTroubles(id, this.#flow.totals(id), troubles),
     );
   }

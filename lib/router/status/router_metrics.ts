@@ -14,7 +14,7 @@ import { progressOf } from "./pipeline_progress.ts";
 
 export interface MetricParts {
   readonly state: Pick<State, "pipelines">;
-  readonly flow: Pick<Flow, "countedPipelineIds" | "totals">;
+  readonly flow: Pick<Flow, "reportedIds" | "totals">;
   readonly lags: Pick<SourceLags, "latest">;
   readonly letters: { readonly counts: readonly LetterCount[] };
   readonly problems: Pick<ProblemList, "metric" | "report">;
@@ -33,7 +33,7 @@ export function routerMetrics(
 
 function stateMetric(parts: MetricParts): Metric {
   const { state: { pipelines }, flow, letters } = parts;
-  const report = activitiesOf(flow.countedPipelineIds, (id) => flow.totals(id));
+  const report = activitiesOf(flow.reportedIds, (id) => flow.totals(id));
   const reports = { reports: [report], isComplete: true };
   const lags = summedLags(parts.lags.latest);
   const { open } = parts.problems.report({

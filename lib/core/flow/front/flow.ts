@@ -229,9 +229,11 @@ export class Flow implements AsyncDisposable {
     return this.#pipelines.ids;
   }
 
-  /** Ids of the pipelines that `totals` knows. */
-  get countedPipelineIds(): ReadonlySet<string> {
-    return this.#pipelines.countedIds;
+  /** Ids of the pipelines that have had records, have trouble, or wait for another pipeline. */
+  get reportedIds(): ReadonlySet<string> {
+    const ids = this.#pipelines.reportedIds;
+    for (const [{ run }] of this.crowding.sharedWaits) ids.add(run.pipeline.id);
+    return ids;
   }
 
   get usedRuns(): Pipelines["usedRuns"] {

@@ -1,6 +1,6 @@
 /** The pipelines that run on this router or sidecar, with their versions. */
 import type { CompiledPipeline } from "../../topology/types.ts";
-import type { PipelineCounters } from "../counters.ts";
+import { hasCounts, type PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { Lingers } from "./lingers.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
@@ -69,9 +69,16 @@ export class Pipelines {
     return [...this.#versions.keys()];
   }
 
-  /** Ids of all pipelines that run, or whose counters are kept. */
-  get countedIds(): ReadonlySet<string> {
-    return new Set([...this.#versions.keys(), ...this.#counters.keys()]);
+  /** Ids of the pipelines that have had records or have trouble, also stopped ones. There may be thousands of others. */
+  get reportedIds(): Set<string> {
+    const ids = new Set<string>();
+    for (const [id, counters] of this.#counters) {
+      if (counters.values().some(hasCounts)) ids.add(id);
+    }
+    for (const [id, { runs }] of this.#versions) {
+      if (runs.some((run) => run.isUsed || run.isTroubled)) ids.add(id);
+    }
+    return ids;
   }
 
   keptCounters(pipelineId: string): PipelineCounters | undefined {
@@ -230,8 +237,8 @@ export class Pipelines {
    * as they may wait for a service that only the other router can reach. Called periodically.
    */
   checkProgress(): void {
-    for (const [id, { active }] of this.#versions) {
-      this.#moves.moveIfStuck(id);
+    for (const [id, { active, runs }] of this.#versions) {
+      if (runs[0] !== active) this.#moves.moveIfStuck(id);
       active?.skips.forgetSettled();
     }
     const settled = this.#context.tracker.settledElsewhere();
