@@ -26,6 +26,30 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: '""',
   }],
 }, {
+  name: "two new tables of one name take each other's wait for ever",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/engine.ts",
+    from: " ?? waits.heldAs(table)",
+    to: "",
+  }],
+}, {
+  name: "a batch runs again for each table with a new name",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/engine.ts",
+    from: ", ...ahead);",
+    to: ");",
+  }],
+}, {
+  name: "a mirror asks again and again for a table with a new name",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/waits.ts",
+    from: "table.hold && !await this.isConfirmed(table)",
+    to: "false",
+  }],
+}, {
   name: "a pattern confirms a new name",
   job: "integration/mirror/new_names",
   edits: [{

@@ -189,6 +189,21 @@ testOrSkip(postgresMissing, "once waits at a new name", async (t) => {
     shop.assertHidden();
   });
 
+  await t.step("a table that is made twice waits once", async () => {
+    using shop = new Shop(server);
+    await shop.begin();
+    await shop.alter(addTable);
+    await shop.alter("drop table clients");
+    await shop.alter(`${addTable}; insert into orders values (7)`);
+    const error = await shop.load(78);
+    shop.assertHidden();
+    assertEquals(shop.values("select id from shop_orders"), "7");
+    shop.hide("clients", "email");
+    await shop.confirm(error);
+    await shop.load(0);
+    assertEquals(shop.values("select id, email from shop_clients"), "1,hidden");
+  });
+
   await t.step("a table that goes again leaves no wait", async () => {
     using shop = new Shop(server);
     await shop.begin();

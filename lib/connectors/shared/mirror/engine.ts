@@ -275,7 +275,9 @@ export class MirrorEngine {
   /** False for a repeat from before a migration, and for a table that waits. A later notice tries that table again. */
   async #isDue(changes: ChangeReader, id: string): Promise<boolean> {
     const { table, notice } = changes, { descriptions } = this.#migrator;
-    const wait = this.session.waits.get(id);
+    const { waits } = this.session;
+    // A later table of this name can have taken over the wait.
+    const wait = waits.get(id) ?? waits.heldAs(table);
     if (
       wait?.origin === table.origin &&
       (notice?.kind !== "table" || changes.position <= wait.position)
@@ -403,7 +405,9 @@ export class MirrorEngine {
     await this.#migrator.descriptions.keep(idOf(table));
     await waits.load();
     const hold = error instanceof NameWait ? error.hold : undefined;
-    await waits.add(table, position, error.reason, hold);
+    const isDue = (next: ChangeReader) => this.#isDue(next, idOf(next.table));
+    const ahead = hold ? await this.names.waitsAhead(changes, isDue) : [];
+    await waits.add({ table, position, reason: error.reason, hold }, ...ahead);
     throw error;
   }
 }

@@ -16,17 +16,14 @@ import type {
 import type { TableName } from "../contract/contract.ts";
 import { digest } from "../contract/digest.ts";
 import { nameKey } from "../placeholders/table_patterns.ts";
-import type { StoredWait } from "./copy_report.ts";
+import type { ChangeReader } from "./changes/change_reader.ts";
+import type { ChangeCursor } from "./cursor.ts";
 import { type Descriptions, idOf } from "./migrations/descriptions.ts";
 import { newNameIn } from "./migrations/new_names.ts";
 import { descriptionOf } from "./migrations/steps.ts";
 import type { MirrorSession } from "./session.ts";
 import { TableWait } from "./stops.ts";
-
-/** The name of the text in a mirror's memory that has the last confirmed `hold` of this table. */
-export function confirmationName(table: TableName): string {
-  return `confirmed-${digest([nameKey(table)]).slice(0, 16)}`;
-}
+import type { NewWait } from "./waits.ts";
 
 export class NameWait extends TableWait {
   constructor(table: TableName, reason: string, readonly hold: string) {
@@ -66,7 +63,7 @@ export class NameGuard {
     const names = digest([nameKey(table), ...table.columns.map(([it]) => it)])
       .slice(0, 16);
     const isSame = held?.hold?.startsWith(names) === true;
-    if (isSame && await this.#isConfirmed(held)) return undefined;
+    if (isSame && await waits.isConfirmed(held)) return undefined;
     const cause = newName ?? "the table or one of its columns has a new name";
     const command = `conveyor recopy ${shellWord(stage.pipelineId)} ${
       shellWord(`${table.schema}.${table.name}`)
@@ -79,21 +76,42 @@ export class NameGuard {
     );
   }
 
-  /** The ids of the tables that wait for a confirmation. */
-  async unconfirmedIds(): Promise<ReadonlySet<string>> {
+  /**
+   * The waits of the tables behind the cursor whose first record is a notice. One migration can change hundreds of
+   * tables, and the batch would run again for each.
+   */
+  async waitsAhead(
+    changes: ChangeCursor,
+    isDue: (next: ChangeReader) => Promise<boolean>,
+  ): Promise<NewWait[]> {
+    const found: NewWait[] = [], names = new Set([nameKey(changes.table)]);
+    for (const next of changes.startsAhead()) {
+      const { table, notice, position } = next;
+      // What a name's later table finds depends on its earlier one.
+      if (names.has(nameKey(table))) continue;
+      names.add(nameKey(table));
+      if (notice?.kind !== "table" || !await isDue(next)) continue;
+      const { reason, hold } = await this.waitAt(table, notice) ?? {};
+      if (reason) found.push({ table, position, reason, hold });
+    }
+    return found;
+  }
+
+  /** The test for the tables that wait for a confirmation. Undefined if there is none. */
+  async unconfirmed(): Promise<((table: SourceTable) => boolean) | undefined> {
     const { waits } = this.#session;
     if (!this.#hasWaits || !waits.isEmpty) await waits.load();
     this.#hasWaits = true;
     const ids = new Set<string>();
     for (const wait of waits.held) {
-      if (!await this.#isConfirmed(wait)) ids.add(idOf(wait));
+      if (!await waits.isConfirmed(wait)) ids.add(idOf(wait));
     }
-    return ids;
-  }
-
-  async #isConfirmed(wait: StoredWait): Promise<boolean> {
-    const { memory } = this.#session.stage;
-    return await memory?.load(confirmationName(wait)) === wait.hold;
+    if (ids.size === 0) return undefined;
+    const isHeld = (table: SourceTable) =>
+      ids.has(idOf(waits.heldAs(table) ?? table));
+    // A batch has many records of each table.
+    const known = new Map<SourceTable, boolean>();
+    return (table) => known.getOrInsertComputed(table, isHeld);
   }
 
   /** A table has no identity that outlives a gap, or with `renames: copy`. Then only its name is left. */

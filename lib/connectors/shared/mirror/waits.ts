@@ -4,7 +4,8 @@
  */
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
-import type { StageContext } from "../contract/contract.ts";
+import type { StageContext, TableName } from "../contract/contract.ts";
+import { digest } from "../contract/digest.ts";
 import { nameKey } from "../placeholders/table_patterns.ts";
 import type { SourceTable } from "../../../core/records/table_change.ts";
 import { usualWaits } from "../../../core/records/table_waits.ts";
@@ -15,6 +16,19 @@ import { tableLabel } from "./stops.ts";
 /** The first pause and the longest one before a mirror tries a table again that waits. */
 const mirrorRetryFirstMs = 1_000;
 const mirrorRetryMsMax = 30_000;
+
+/** The name of the text in a mirror's memory that has the last confirmed `hold` of this table. */
+export function confirmationName(table: TableName): string {
+  return `confirmed-${digest([nameKey(table)]).slice(0, 16)}`;
+}
+
+export interface NewWait {
+  readonly table: SourceTable;
+  readonly position: string;
+  /** Without a reason, the table waits only for its copy. */
+  readonly reason?: string;
+  readonly hold?: string | undefined;
+}
 
 export class Waits {
   readonly #stage: StageContext;
@@ -57,34 +71,12 @@ export class Waits {
     if (!this.isEmpty) this.#asking ??= this.#keepAsking();
   }
 
-  /** Without a reason, the table waits only for its copy. */
-  async add(
-    table: SourceTable,
-    position: string,
-    reason?: string,
-    hold?: string,
-  ): Promise<void> {
-    const { id, schema, name, origin } = table;
-    const waitsFor = reason ? `a fix: ${reason}` : usualWaits.copy;
-    if (reason && this.get(idOf(table))?.waitsFor !== waitsFor) {
-      this.#stage.log.error(
-        `Table ${tableLabel(table)} waits, and the others go on: ${reason}`,
-      );
-    }
-    const wait = {
-      id,
-      schema,
-      name,
-      origin,
-      position,
-      waitsFor,
-      isBlocked: Boolean(reason),
-      hold,
-    };
-    for (const earlier of hold ? this.held : []) {
-      if (nameKey(earlier) === nameKey(table)) this.#all.delete(idOf(earlier));
-    }
-    this.#all.set(idOf(table), wait);
+  async isConfirmed(wait: StoredWait): Promise<boolean> {
+    return await this.#stage.memory?.load(confirmationName(wait)) === wait.hold;
+  }
+
+  async add(...waits: readonly NewWait[]): Promise<void> {
+    for (const wait of waits) this.#set(wait);
     await this.#save();
     this.#isNew = true;
     this.#asking ??= this.#keepAsking();
@@ -112,6 +104,29 @@ export class Waits {
     await this.#asking;
   }
 
+  #set({ table, position, reason, hold }: NewWait): void {
+    const { id, schema, name, origin } = table;
+    const waitsFor = reason ? `a fix: ${reason}` : usualWaits.copy;
+    if (reason && this.get(idOf(table))?.waitsFor !== waitsFor) {
+      this.#stage.log.error(
+        `Table ${tableLabel(table)} waits, and the others go on: ${reason}`,
+      );
+    }
+    for (const earlier of hold ? this.held : []) {
+      if (nameKey(earlier) === nameKey(table)) this.#all.delete(idOf(earlier));
+    }
+    this.#all.set(idOf(table), {
+      id,
+      schema,
+      name,
+      origin,
+      position,
+      waitsFor,
+      isBlocked: Boolean(reason),
+      hold,
+    });
+  }
+
   async #stored(): Promise<readonly StoredWait[]> {
     return JSON.parse(await this.#stage.memory?.load(waitsName) ?? "[]");
   }
@@ -126,7 +141,7 @@ export class Waits {
 
   /** Ends when the source has none of the tables. Another router may have ended the waits. */
   async #keepAsking(): Promise<void> {
-    const { signal } = this.#closing, { feed, log } = this.#stage;
+    const { signal } = this.#closing, { log } = this.#stage;
     for (
       let waitMs = mirrorRetryFirstMs, isOpen = true;
       isOpen || this.#isNew;
@@ -136,13 +151,11 @@ export class Waits {
       waitMs = Math.min(2 * waitMs, mirrorRetryMsMax);
       this.#isNew = false;
       try {
-        const asked: string[] = [];
+        let staying = 0;
         for (const table of await this.#stored()) {
-          asked.push(
-            ...await feed?.recopy({ tables: [], table, keys: [] }) ?? [],
-          );
+          if (await this.#ask(table)) staying++;
         }
-        isOpen = asked.length > 0;
+        isOpen = staying > 0;
       } catch (error) {
         log.debug("Cannot ask the source for a table", {
           reason: messageOf(error),
@@ -150,5 +163,13 @@ export class Waits {
       }
     }
     this.#asking = undefined;
+  }
+
+  /** Asks for the table's notice, unless only an operator can help. False if the source no longer has the table. */
+  async #ask(table: StoredWait): Promise<boolean> {
+    if (table.hold && !await this.isConfirmed(table)) return true;
+    const wanted = { tables: [], table, keys: [] };
+    const found = await this.#stage.feed?.recopy(wanted) ?? [];
+    return found.length > 0;
   }
 }

@@ -4,7 +4,7 @@ import {
   type StoredWait,
   waitsName,
 } from "../../../connectors/shared/mirror/copy_report.ts";
-import { confirmationName } from "../../../connectors/shared/mirror/name_guard.ts";
+import { confirmationName } from "../../../connectors/shared/mirror/waits.ts";
 import {
   hasWildcard,
   matcherOf,

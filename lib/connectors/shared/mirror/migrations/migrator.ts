@@ -213,6 +213,6 @@ export class Migrator {
 
   /** The target has no place for the table's changes yet. */
   #awaitCopy({ table, position }: ChangeCursor): Promise<void> {
-    return this.#session.waits.add(table, position);
+    return this.#session.waits.add({ table, position });
   }
 }

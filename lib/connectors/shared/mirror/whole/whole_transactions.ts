@@ -10,7 +10,6 @@ import { RowReader } from "../changes/rows.ts";
 import { ChangeCursor } from "../cursor.ts";
 import type { MirrorEngine } from "../engine.ts";
 import { mirrorBatchBytes, mirrorKeptPartBytes } from "../limits.ts";
-import { idOf } from "../migrations/descriptions.ts";
 import { KeptChanges } from "./kept_changes.ts";
 import type { PendingTransaction } from "./pending_transaction.ts";
 import { type Sorted, sortRecords } from "./sorting.ts";
@@ -79,10 +78,10 @@ export class WholeTransactions {
     unfinished: readonly number[],
   ): Promise<BatchView | undefined> {
     if (unfinished.length === 0) return undefined;
-    const ids = await this.#engine.names.unconfirmedIds();
-    if (ids.size === 0) return undefined;
+    const isHeld = await this.#engine.names.unconfirmed();
+    if (!isHeld) return undefined;
     const held = new Set(
-      unfinished.filter((i) => ids.has(idOf(changes.moveTo(i).table))),
+      unfinished.filter((i) => isHeld(changes.moveTo(i).table)),
     );
     if (held.size === 0) return undefined;
     const { batch } = changes;

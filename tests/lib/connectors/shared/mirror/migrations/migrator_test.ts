@@ -1,11 +1,11 @@
 /** Migrations through the writer of a mirror, on a target that only writes down what arrives. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import type {
   Recopy,
   Writer,
 } from "../../../../../../lib/connectors/shared/contract/contract.ts";
 import { RowReader } from "../../../../../../lib/connectors/shared/mirror/changes/rows.ts";
-import { confirmationName } from "../../../../../../lib/connectors/shared/mirror/name_guard.ts";
+import { confirmationName } from "../../../../../../lib/connectors/shared/mirror/waits.ts";
 import { TableWait } from "../../../../../../lib/connectors/shared/mirror/stops.ts";
 import type { MirrorTarget } from "../../../../../../lib/connectors/shared/mirror/target.ts";
 import { mirrorWriter } from "../../../../../../lib/connectors/shared/mirror/writer.ts";
@@ -13,6 +13,7 @@ import type { Record } from "../../../../../../proto/messages/common.ts";
 import { Changes } from "../../../../../integration/mirror/changes.ts";
 import { batchOf } from "../../../../../fixtures/drivers/batches.ts";
 import { stageOf } from "../../../../../fixtures/drivers/direct_stage.ts";
+import { until } from "../../../../../fixtures/time/until.ts";
 
 class Trial implements AsyncDisposable {
   readonly texts = new Map<string, string>();
@@ -20,6 +21,8 @@ class Trial implements AsyncDisposable {
   readonly answers = new Map<string, Error | "copy">();
   isDirect = true;
   lanes = 1;
+  /** Each new connection runs its batch again. */
+  connections = 0;
   readonly #changes = new Changes("");
   readonly #lines: string[] = [];
   #writer: Writer | undefined;
@@ -92,7 +95,16 @@ class Trial implements AsyncDisposable {
     return Promise.resolve(answer);
   }
 
+  get lines(): readonly string[] {
+    return this.#lines;
+  }
+
+  get waits(): { id: string; name: string; hold?: string }[] {
+    return JSON.parse(this.texts.get("waits")!);
+  }
+
   #target(): MirrorTarget {
+    assert(++this.connections < 100, "the batch runs again and again");
     const nothing = () => Promise.resolve();
     return {
       ...{
@@ -228,7 +240,7 @@ Deno.test("behind a function, a renamed table waits for its confirmation, also i
     assertEquals(await linesOfA(batch("id y")), "");
     assertEquals(await linesOfA(batch("id y", false)), "");
     const confirm = () => {
-      const [wait] = JSON.parse(trial.texts.get("waits")!);
+      const [wait] = trial.waits;
       trial.texts.set(confirmationName(wait), wait.hold);
     };
     confirm();
@@ -239,4 +251,74 @@ Deno.test("behind a function, a renamed table waits for its confirmation, also i
       "rename column a, fit a, row a",
     );
   }
+});
+
+Deno.test("new names in many tables cost one more run of their batch", async () => {
+  for (const lanes of [1, 4]) {
+    await using trial = new Trial();
+    Object.assign(trial, { isDirect: false, lanes });
+    const names = Array.from({ length: 30 }, (_, n) => `t${n}`);
+    const batch = (columns: string) =>
+      names.flatMap((name) => [
+        trial.notice(name, name, name === "t7" ? "id" : columns),
+        trial.row(),
+      ]);
+    await trial.write(...batch("id"));
+    trial.connections = 0;
+    assertEquals(await trial.write(...batch("id x")), "fit t7, row t7, commit");
+    assertEquals(
+      trial.waits.filter(({ hold }) => hold).map(({ name }) => name),
+      names.filter((name) => name !== "t7"),
+    );
+    assertEquals(trial.connections, 2);
+  }
+});
+
+Deno.test("the rows before a new name arrive, although another table waits first", async () => {
+  await using trial = new Trial();
+  trial.isDirect = false;
+  await trial.write(trial.notice("1", "a", "id"), trial.notice("2", "b", "id"));
+  const lines = await trial.write(
+    ...[trial.notice("1", "a", "id x"), trial.row()],
+    ...[trial.notice("2", "b", "id"), trial.row()],
+    ...[trial.notice("2", "b", "id x"), trial.row()],
+  );
+  assertEquals(lines.split(", ").slice(0, 3), ["fit b", "row b", "commit"]);
+  assertEquals(trial.waits.map(({ name }) => name), ["a", "b"]);
+});
+
+Deno.test("two new tables of one name in a batch leave one wait", async () => {
+  await using trial = new Trial();
+  trial.isDirect = false;
+  await trial.write(trial.notice("1", "a", "id"), trial.notice("9", "z", "id"));
+  const lines = await trial.write(
+    ...[trial.notice("2", "a", "id x"), trial.row()],
+    ...[trial.notice("3", "a", "id y"), trial.row()],
+    ...[trial.notice("9", "z", "id"), trial.row()],
+  );
+  assertEquals(lines.match(/row \w/g), ["row z"]);
+  assertEquals(trial.waits.map(({ id }) => id), ["3"]);
+});
+
+Deno.test("the rows of a table stay out when a later one takes its wait", async () => {
+  await using trial = new Trial();
+  trial.isDirect = false;
+  await trial.write(trial.notice("1", "a", "id"));
+  await trial.write(trial.notice("2", "a", "id x"));
+  const lines = await trial.write(trial.row(), trial.notice("3", "a", "id y"));
+  assertEquals(lines.includes("row a"), false);
+});
+
+Deno.test("a mirror asks for a table with new names only after their confirmation", async () => {
+  await using trial = new Trial();
+  trial.isDirect = false;
+  const batch = (columns: string) =>
+    ["a", "b"].map((name) => trial.notice(name, name, columns));
+  await trial.write(...batch("id"));
+  await trial.write(...batch("id x"));
+  const [, second] = trial.waits;
+  trial.texts.set(confirmationName(second), second.hold);
+  await trial.write(trial.notice("c", "c", "id"));
+  await until(() => trial.lines.includes("ask b"));
+  assertEquals(trial.lines.includes("ask a"), false);
 });
