@@ -3,10 +3,10 @@ import { cpuMsOf, treeOf } from "../process_usage.ts";
 
 /**
  * A warm-up ends at the first of these limits. The price of the direct path falls to a third during that many records.
- * The other limits end it for single records and for large ones.
+ * With single records, it halves during that many steps. The bytes end it for large records.
  */
 const warmRecords = 600_000;
-const warmStepsMax = 5_000;
+const warmStepsMax = 20_000;
 const warmBytesMax = 300_000_000;
 /** Some rows hold the input of a whole round in memory. */
 const warmRounds = 10;
