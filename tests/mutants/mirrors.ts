@@ -29,8 +29,8 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "two new tables of one name take each other's wait for ever",
   job: "lib/connectors/shared/mirror/migrations/migrator",
   edits: [{
-    file: "lib/connectors/shared/mirror/engine.ts",
-    from: " ?? waits.heldAs(table)",
+    file: "lib/connectors/shared/mirror/waits.ts",
+    from: "this.heldAs(table) ?? ",
     to: "",
   }],
 }, {
@@ -38,8 +38,8 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "lib/connectors/shared/mirror/migrations/migrator",
   edits: [{
     file: "lib/connectors/shared/mirror/engine.ts",
-    from: ", ...ahead);",
-    to: ");",
+    from: ", ...ahead];",
+    to: "];",
   }],
 }, {
   name: "a mirror asks again and again for a table with a new name",
@@ -48,6 +48,46 @@ export const mirrorMutants: readonly Mutant[] = [{
     file: "lib/connectors/shared/mirror/waits.ts",
     from: "table.hold && !await this.isConfirmed(table)",
     to: "false",
+  }],
+}, {
+  name: "a target keeps the changes of a table that has lost its hold",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/name_guard.ts",
+    from: "waits.heldAs(table) ?? table",
+    to: "table",
+  }],
+}, {
+  name: "a table that gets its old name back lacks the changes of its wait",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/engine.ts",
+    from: "...await this.names.displacedBy(all), ",
+    to: "",
+  }],
+}, {
+  name: "a wait ahead skips the changes of an earlier table of its name",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/name_guard.ts",
+    from: "idOf(it) !== id",
+    to: "!it",
+  }],
+}, {
+  name: "a change from an earlier origin passes under an unconfirmed name",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/engine.ts",
+    from: 'wait?.hold && notice?.kind !== "table"',
+    to: "false",
+  }],
+}, {
+  name: "the notices of two origins take each other's wait for ever",
+  job: "lib/connectors/shared/mirror/migrations/migrator",
+  edits: [{
+    file: "lib/connectors/shared/mirror/writer.ts",
+    from: "part of byOrigin(batch)",
+    to: "part of (void byOrigin, [batch])",
   }],
 }, {
   name: "a pattern confirms a new name",

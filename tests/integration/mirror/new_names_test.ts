@@ -204,6 +204,21 @@ testOrSkip(postgresMissing, "once waits at a new name", async (t) => {
     assertEquals(shop.values("select id, email from shop_clients"), "1,hidden");
   });
 
+  await t.step("a new table takes the wait of a renamed one", async () => {
+    using shop = new Shop(server);
+    await shop.begin();
+    await shop.alter("alter table orders rename to clients");
+    await shop.load(78);
+    await shop.alter(`drop table clients; ${addTable}`);
+    const error = await shop.load(78);
+    assertMatch(error, /changes of "?shop.clients"?\. Table/);
+    shop.assertHidden();
+    shop.hide("clients", "email");
+    await shop.confirm(error);
+    await shop.load(0);
+    assertEquals(shop.values("select id, email from shop_clients"), "1,hidden");
+  });
+
   await t.step("a table that goes again leaves no wait", async () => {
     using shop = new Shop(server);
     await shop.begin();

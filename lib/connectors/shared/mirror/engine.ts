@@ -124,7 +124,7 @@ export class MirrorEngine {
       const { table, notice } = next, id = idOf(table);
       await this.#load(next);
       if (notice?.kind !== "table") return false;
-      if (waits.get(id) || !await this.#isDue(next, id)) return true;
+      if (waits.of(table) || !await this.#isDue(next, id)) return true;
       if (await this.names.waitAt(table, notice)) return true;
       await this.#migrator.describeIfNew(next, notice);
       return await this.#migrator.isDue(next, notice);
@@ -275,9 +275,9 @@ export class MirrorEngine {
   /** False for a repeat from before a migration, and for a table that waits. A later notice tries that table again. */
   async #isDue(changes: ChangeReader, id: string): Promise<boolean> {
     const { table, notice } = changes, { descriptions } = this.#migrator;
-    const { waits } = this.session;
-    // A later table of this name can have taken over the wait.
-    const wait = waits.get(id) ?? waits.heldAs(table);
+    const wait = this.session.waits.of(table);
+    // A name is unconfirmed in every origin.
+    if (wait?.hold && notice?.kind !== "table") return false;
     if (
       wait?.origin === table.origin &&
       (notice?.kind !== "table" || changes.position <= wait.position)
@@ -385,7 +385,7 @@ export class MirrorEngine {
     const answer = await copy.fit(changes, notice);
     await this.#migrator.warnOfExcluded(table);
     if (!notice.hasCopy) session.waits.end(table);
-    else if (answer === "copy" || session.waits.get(idOf(table))) {
+    else if (answer === "copy" || session.waits.of(table)) {
       await session.requestCopy(table);
     }
   }
@@ -407,7 +407,8 @@ export class MirrorEngine {
     const hold = error instanceof NameWait ? error.hold : undefined;
     const isDue = (next: ChangeReader) => this.#isDue(next, idOf(next.table));
     const ahead = hold ? await this.names.waitsAhead(changes, isDue) : [];
-    await waits.add({ table, position, reason: error.reason, hold }, ...ahead);
+    const all = [{ table, position, reason: error.reason, hold }, ...ahead];
+    await waits.add(...await this.names.displacedBy(all), ...all);
     throw error;
   }
 }

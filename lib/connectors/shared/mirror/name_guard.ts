@@ -84,15 +84,36 @@ export class NameGuard {
     changes: ChangeCursor,
     isDue: (next: ChangeReader) => Promise<boolean>,
   ): Promise<NewWait[]> {
-    const found: NewWait[] = [], names = new Set([nameKey(changes.table)]);
+    const found: NewWait[] = [];
+    const byName = Map.groupBy(changes.tablesAhead(), nameKey);
     for (const next of changes.startsAhead()) {
-      const { table, notice, position } = next;
-      // What a name's later table finds depends on its earlier one.
-      if (names.has(nameKey(table))) continue;
-      names.add(nameKey(table));
+      const { table, notice, position } = next, id = idOf(table);
+      if (id === idOf(changes.table)) continue;
+      // The wait would also keep out the changes of another table of this name.
+      if (byName.get(nameKey(table))!.some((it) => idOf(it) !== id)) continue;
       if (notice?.kind !== "table" || !await isDue(next)) continue;
       const { reason, hold } = await this.waitAt(table, notice) ?? {};
       if (reason) found.push({ table, position, reason, hold });
+    }
+    return found;
+  }
+
+  /**
+   * A name has one hold. If a renamed table loses its hold to one of these waits, it must still wait for a copy. It
+   * has missed changes, and can get its old name back, which is not new.
+   */
+  async displacedBy(added: readonly NewWait[]): Promise<NewWait[]> {
+    const takers = new Map(
+      added.filter(({ hold }) => hold)
+        .map(({ table }) => [nameKey(table), idOf(table)]),
+    );
+    const found: NewWait[] = [];
+    for (const wait of this.#session.waits.held) {
+      const id = idOf(wait);
+      if ((takers.get(nameKey(wait)) ?? id) === id) continue;
+      const own = await this.#descriptions.get(id, wait.origin);
+      if (!own || nameKey(own.description) === nameKey(wait)) continue;
+      found.push({ table: wait, position: wait.position });
     }
     return found;
   }

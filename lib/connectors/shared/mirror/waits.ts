@@ -23,7 +23,7 @@ export function confirmationName(table: TableName): string {
 }
 
 export interface NewWait {
-  readonly table: SourceTable;
+  readonly table: Pick<SourceTable, "id" | "schema" | "name" | "origin">;
   readonly position: string;
   /** Without a reason, the table waits only for its copy. */
   readonly reason?: string;
@@ -62,6 +62,11 @@ export class Waits {
     return own?.hold
       ? own
       : this.held.find((it) => nameKey(it) === nameKey(table));
+  }
+
+  /** The wait that keeps the changes of this table out. A later table of its name can have taken over a hold. */
+  of(table: SourceTable): StoredWait | undefined {
+    return this.heldAs(table) ?? this.get(idOf(table));
   }
 
   async load(): Promise<void> {

@@ -12,7 +12,9 @@ import {
   messageOf,
 } from "../../../base/errors.ts";
 import { inTime } from "../../../base/pause.ts";
+import type { BatchView } from "../../../core/records/batch_view.ts";
 import type { StageContext, Writer } from "../contract/contract.ts";
+import { ChangeReader } from "./changes/change_reader.ts";
 import { withBlocks } from "./copied_blocks.ts";
 import { MirrorEngine } from "./engine.ts";
 import { History } from "./history.ts";
@@ -86,7 +88,9 @@ export function mirrorWriter(
           error instanceof Overtaken && !isNew
         ) {
           await call.checkLease?.();
-          return await writer.write(batch, call);
+          // The notices of two origins would take a table's wait from each other for ever.
+          for (const part of byOrigin(batch)) await writer.write(part, call);
+          return [];
         }
         const isOutage = hasCode(error, Code.Unavailable);
         if (!isOutage) throw mirrorStop(messageOf(error), error);
@@ -116,6 +120,20 @@ export function mirrorWriter(
       void await Promise.all([close(), history.close(), waits.close()]),
   };
   return writer;
+}
+
+/** Cuts a batch wherever its origin changes. */
+function* byOrigin(batch: BatchView): Generator<BatchView> {
+  const reader = new ChangeReader(batch);
+  let from = 0, origin: string | undefined;
+  for (let i = 0; i < batch.count && reader.read(i); i++) {
+    if (i > 0 && reader.table.origin !== origin) {
+      yield batch.slice(from, i);
+      from = i;
+    }
+    origin = reader.table.origin;
+  }
+  yield from === 0 ? batch : batch.slice(from, batch.count);
 }
 
 /** False after `timeoutMs` without progress. One statement of a long step can take hours, so the server is asked. */

@@ -9,7 +9,10 @@ import { systemClock } from "../../../base/clock.ts";
 import { timestampOf } from "../../../base/wire_time.ts";
 import type { StageName } from "../../../connectors/shared/contract/contract.ts";
 import { cursorTimeoutMs } from "../../../sdk/cursors/limits.ts";
-import { matcherOf } from "../../../connectors/shared/placeholders/table_patterns.ts";
+import {
+  matcherOf,
+  nameKey,
+} from "../../../connectors/shared/placeholders/table_patterns.ts";
 import type { ReplicatedState } from "../../../core/cluster/consensus/replicated_state.ts";
 import {
   type CopyReport,
@@ -129,12 +132,17 @@ export function reportingPipelines(state: GapState): Readonly<Pipeline>[] {
     .filter(({ pipelineId }) => owners.has(ownerOf(state, pipelineId)!));
 }
 
-/** The tables that the mirrors of a pipeline skip. */
+/** The tables that the mirrors of a pipeline skip. A table that has lost its name to a held one is left out. */
 export function storedWaits(state: GapState, pipelineId: string): StoredWait[] {
   const pipeline = state.pipelines.get(pipelineId);
   return (pipeline ? pathsOf(storedPlan(pipeline)) : []).flatMap(
-    ({ mirror: { id: stageId } }): StoredWait[] =>
-      JSON.parse(noteIn(state, { pipelineId, stageId }, waitsName) ?? "[]"),
+    ({ mirror: { id: stageId } }) => {
+      const all: StoredWait[] = JSON.parse(
+        noteIn(state, { pipelineId, stageId }, waitsName) ?? "[]",
+      );
+      const held = new Set(all.filter(({ hold }) => hold).map(nameKey));
+      return all.filter((wait) => wait.hold || !held.has(nameKey(wait)));
+    },
   );
 }
 

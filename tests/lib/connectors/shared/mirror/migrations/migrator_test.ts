@@ -5,9 +5,11 @@ import type {
   Writer,
 } from "../../../../../../lib/connectors/shared/contract/contract.ts";
 import { RowReader } from "../../../../../../lib/connectors/shared/mirror/changes/rows.ts";
+import type { StoredWait } from "../../../../../../lib/connectors/shared/mirror/copy_report.ts";
 import { confirmationName } from "../../../../../../lib/connectors/shared/mirror/waits.ts";
 import { TableWait } from "../../../../../../lib/connectors/shared/mirror/stops.ts";
 import type { MirrorTarget } from "../../../../../../lib/connectors/shared/mirror/target.ts";
+import type { Part } from "../../../../../../lib/connectors/shared/mirror/whole/pending_transaction.ts";
 import { mirrorWriter } from "../../../../../../lib/connectors/shared/mirror/writer.ts";
 import type { Record } from "../../../../../../proto/messages/common.ts";
 import { Changes } from "../../../../../integration/mirror/changes.ts";
@@ -23,7 +25,9 @@ class Trial implements AsyncDisposable {
   lanes = 1;
   /** Each new connection runs its batch again. */
   connections = 0;
-  readonly #changes = new Changes("");
+  /** If set, the target keeps unfinished transactions here. */
+  kept: Part[] | undefined;
+  readonly changes = new Changes("");
   readonly #lines: string[] = [];
   #writer: Writer | undefined;
 
@@ -34,7 +38,7 @@ class Trial implements AsyncDisposable {
     columns: string,
     hasCopy = true,
   ): Partial<Record> {
-    const changes = this.#changes, words = columns.split(" ");
+    const changes = this.changes, words = columns.split(" ");
     changes.table = {
       ...{ ...changes.table, id, name },
       columns: words.flatMap((word) =>
@@ -49,7 +53,7 @@ class Trial implements AsyncDisposable {
 
   /** A change of the table of the last notice. */
   row(): Partial<Record> {
-    return this.#changes.put({ id: 1 });
+    return this.changes.put({ id: 1 });
   }
 
   /** Each batch gets a new writer, as on another router. */
@@ -99,14 +103,26 @@ class Trial implements AsyncDisposable {
     return this.#lines;
   }
 
-  get waits(): { id: string; name: string; hold?: string }[] {
+  get waits(): StoredWait[] {
     return JSON.parse(this.texts.get("waits")!);
   }
 
   #target(): MirrorTarget {
     assert(++this.connections < 100, "the batch runs again and again");
-    const nothing = () => Promise.resolve();
+    const nothing = () => Promise.resolve(), { kept } = this;
     return {
+      ...kept && {
+        pendingTransaction: {
+          isFenced: false,
+          lastNote: () => Promise.resolve(kept.at(-1)?.note),
+          read: (number) => Promise.resolve(kept[number]),
+          put: async (part, work) => {
+            await work?.();
+            kept.splice(part.number, Infinity, part);
+          },
+          atomically: (work) => work(),
+        },
+      },
       ...{
         serverName: "",
         sharedWayOut: "",
@@ -241,7 +257,7 @@ Deno.test("behind a function, a renamed table waits for its confirmation, also i
     assertEquals(await linesOfA(batch("id y", false)), "");
     const confirm = () => {
       const [wait] = trial.waits;
-      trial.texts.set(confirmationName(wait), wait.hold);
+      trial.texts.set(confirmationName(wait!), wait!.hold!);
     };
     confirm();
     assertEquals(await linesOfA(batch("id z", false)), "", "a further rename");
@@ -317,8 +333,75 @@ Deno.test("a mirror asks for a table with new names only after their confirmatio
   await trial.write(...batch("id"));
   await trial.write(...batch("id x"));
   const [, second] = trial.waits;
-  trial.texts.set(confirmationName(second), second.hold);
+  trial.texts.set(confirmationName(second!), second!.hold!);
   await trial.write(trial.notice("c", "c", "id"));
   await until(() => trial.lines.includes("ask b"));
   assertEquals(trial.lines.includes("ask a"), false);
 });
+
+Deno.test("a target keeps no change of a table whose wait a later one has taken", async () => {
+  await using trial = new Trial();
+  Object.assign(trial, { isDirect: false, kept: [] });
+  await trial.write(trial.notice("1", "a", "id"));
+  await trial.write(trial.notice("2", "a", "id x"));
+  const [change, commit] = trial.changes.transaction(trial.row());
+  await trial.write(change!, commit!, trial.notice("3", "a", "id y"));
+  // After a crash, the repeat can end inside the transaction.
+  await trial.write(change!);
+  assertEquals(trial.kept!.filter(({ size }) => size > 0), []);
+});
+
+Deno.test("a table that gets its old name back is copied, although another took its wait", async () => {
+  await using trial = new Trial();
+  trial.isDirect = false;
+  await trial.write(trial.notice("1", "a", "id"), trial.notice("2", "b", "id"));
+  await trial.write(trial.notice("1", "b", "id"), trial.row());
+  await trial.write(trial.notice("2", "a", "id"), trial.row());
+  await trial.write(trial.notice("1", "a", "id"));
+  assertEquals(
+    await trial.write(trial.notice("2", "b", "id")),
+    "fit b, ask b, commit",
+  );
+});
+
+Deno.test("a table does not wait ahead while its batch has another of its name", async () => {
+  await using trial = new Trial();
+  trial.isDirect = false;
+  await trial.write(...["a", "b", "z"].map((it) => trial.notice(it, it, "id")));
+  await trial.write(
+    trial.notice("z", "z", "id x"),
+    ...[trial.notice("a", "a", "id"), trial.notice("a", "b", "id")],
+    ...[trial.row(), trial.notice("a", "a", "id")],
+    trial.notice("new", "b", "id x"),
+  );
+  assertEquals(trial.waits.map(({ id }) => id), ["z", "a", "new"]);
+});
+
+Deno.test("a table that comes to a confirmed name gets the copy that ends the wait", async () => {
+  await using trial = new Trial();
+  trial.isDirect = false;
+  await trial.write(trial.notice("1", "a", "id"), trial.notice("2", "b", "id"));
+  await trial.write(trial.notice("1", "c", "id"));
+  trial.texts.set(confirmationName(trial.waits[0]!), trial.waits[0]!.hold!);
+  assertEquals(
+    await trial.write(trial.notice("2", "c", "id")),
+    "rename table b>c, fit c, ask c, commit",
+  );
+});
+
+for (const hasNotice of [false, true]) {
+  const first = hasNotice ? "notice" : "row";
+  Deno.test(`a new name waits in a batch with its ${first} from an earlier origin`, async () => {
+    await using trial = new Trial();
+    trial.isDirect = false;
+    await trial.write(trial.notice("1", "a", "id"));
+    const earlier = [trial.notice("1", "a", "id x"), trial.row()];
+    if (!hasNotice) await trial.write(earlier.shift()!);
+    trial.changes.table = { ...trial.changes.table, origin: "second" };
+    const batch = [...earlier, trial.notice("1", "a", "id x", false)];
+    for (const run of ["first run", "repeat"]) {
+      assertEquals((await trial.write(...batch)).includes("row a"), false, run);
+      assertEquals(trial.waits.length, 1);
+    }
+  });
+}
