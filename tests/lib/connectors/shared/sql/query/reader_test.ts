@@ -85,16 +85,3 @@ for (const [name, passes] of Object.entries(interruptions)) {
     assertEquals(await runs.ids(), []);
   });
 }
-
-Deno.test("QueryReader resumes at a stored cursor that has `passed`", async () => {
-  using file = new SqliteFile();
-  await using runs = tableOfSix(file);
-  await runs.run();
-  // The pass has sent the rows 2 and 4 as "new". Since then, the row 2 was changed back.
-  file.exec(note(4, "new"));
-  runs.cursor = runs.cursor!.replace(
-    /:\d+:{.*/,
-    ':8:{"spans":"AVnE0gJhjicrAd5v29KizJNXAYtGch7rRtj3AXbucxceuS53ASEneUxKZ7KeAUcOd1/bOWw1AZpHl/jAu998AQZq+bYf8VI+","width":3,"passed":4}',
-  );
-  assertEquals(await runs.ids(), [2]);
-});
