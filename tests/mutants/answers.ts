@@ -56,9 +56,11 @@ export const answerMutants: readonly Mutant[] = [{
 }, {
   name: "answers: the Iceberg recipe expires the snapshots of any table",
   job: "integration/iceberg/sink",
+  filter: "with a SQLite catalog",
   edits: [{
-    file: "docs/recipes/iceberg/table.py",
-    from: 'table.properties.get(MAY_EXPIRE) != "true"',
+    // The test runs what `conveyor init` writes.
+    file: "lib/cli/commands/init/templates.ts",
+    from: 'table.properties.get(MAY_EXPIRE) != \\"true\\"',
     to: "False",
   }],
 }];

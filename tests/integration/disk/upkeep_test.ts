@@ -2,8 +2,9 @@
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
+import { clockTrustMs } from "../../../lib/base/steady_clock.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
-import { wrongClock } from "../../fixtures/time/wrong_clock.ts";
+import { skippedTime, wrongClock } from "../../fixtures/time/wrong_clock.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { bytesIn } from "./files.ts";
 import { payloadOf } from "./shop.ts";
@@ -85,28 +86,25 @@ Deno.test("at max_bytes the oldest settled records go, and no unsettled one", as
 
 for (const days of [30, -30]) {
   Deno.test(`a clock that is wrong by ${days} days ends no keep, and dates no record in the future`, async () => {
-    using trial = new DiskTrial({ keep: "1s" });
-    await using _running = await trial.writer();
     // Nothing expires just after the start of a process.
-    await trial.write([1]);
-    await settleAll(trial);
-    await until(() => !hasRecord(trial, 1));
+    using _later = skippedTime(clockTrustMs);
+    using trial = new DiskTrial({ keep: "1h" });
+    await using _running = await trial.writer();
+    /** It also writes the time of the settlements, which can wait for the next write. */
     const expiredEnd = () =>
       trial.withFile((file) =>
         file.readSettled(({ logs }) => logs.expiredEnds()[0]!)
       );
-    const beginMs = performance.now();
     await trial.write([5]);
     await settleAll(trial);
-    let expired: number;
+    assertEquals(await expiredEnd(), 0);
     {
       using _clock = wrongClock(days * 24 * 3_600_000);
       await trial.write([5]);
       await settleAll(trial);
-      expired = await expiredEnd();
+      assertEquals(await expiredEnd(), 0);
     }
-    expired = Math.max(expired, await expiredEnd());
-    assert(expired <= 1 || performance.now() - beginMs >= 900, `${expired}`);
+    assertEquals(await expiredEnd(), 0);
     const { logs } = await trial.withFile((file) => file.read((it) => it.head));
     assert(logs[0]!.lastMs < Date.now() + 60_000);
   });
