@@ -75,6 +75,22 @@ export const fileMutants: readonly Mutant[] = [{
   }],
   job: "integration/s3/large_delta",
 }, {
+  name: "files: a crash hides a delete in a copy of a large Delta table",
+  edits: [{
+    file: "lib/connectors/file/file_set.ts",
+    from: "loss && waiting.size > 0",
+    to: "false",
+  }],
+  job: "lib/connectors/shared/files/large_delta",
+}, {
+  name: "files: a crash hides a delete in a copy in a bucket",
+  edits: [{
+    file: "lib/connectors/s3/table_objects.ts",
+    from: "cursor.keepLoss();",
+    to: "{}",
+  }],
+  job: "integration/s3/large_delta",
+}, {
   name:
     "files: the removed objects of a large Delta table repeat their neighbours",
   edits: [{

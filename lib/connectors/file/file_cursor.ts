@@ -2,7 +2,7 @@
  * The cursor of a `file` source: a digest of `path` and `exclude`, the spans of its closed files, and a
  * bookmark for each other file. The cluster stores cursors, so later versions must read this form.
  * A stored cursor can lack the spans, and its bookmarks can end after `checked`. A number after a dot
- * can be missing too.
+ * can be missing too. The bookmark `0-0` stands for files that a Delta table has lost.
  */
 import type { Position } from "../shared/formats/row.ts";
 import { digest } from "../shared/contract/digest.ts";

@@ -61,6 +61,8 @@ export class FileFinder implements Disposable {
   readonly closed: ClosedFiles;
   /** The files to open, in this order. */
   waiting = new Map<string, FoundFile>();
+  /** Stands for the files that a table has lost. A cursor names no waiting file, so it has this until none waits. */
+  loss: Bookmark | undefined;
   /** The errors of the files that cannot be opened or read, by their paths. */
   faults = new Map<string, string>();
   /** Files that were opened during a read, so that a rotation cannot take them away. */
@@ -119,8 +121,7 @@ export class FileFinder implements Disposable {
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
     const { follow, when_done } = this.#options, stage = this.#stage;
     const tables = new TableFiles(this, await this.#listing());
-    const listing = this.#scanned = yield* tables.choose();
-    const { files } = listing;
+    const listing = this.#scanned = yield* tables.choose(), { files } = listing;
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
     this.matching = files;

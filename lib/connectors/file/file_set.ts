@@ -338,9 +338,10 @@ export class FileSet implements Disposable {
   }
 
   #cursorStart(): string {
-    const { closed, parked } = this.#files;
+    const { closed, parked, waiting, loss } = this.#files;
     return cursorStart(this.#options) + closed.text +
-      Array.from(parked.values(), bookmarkText).join("");
+      Array.from(parked.values(), bookmarkText).join("") +
+      (loss && waiting.size > 0 ? bookmarkText(loss) : "");
   }
 
   async #openNext(): Promise<void> {

@@ -8,7 +8,7 @@ import type { FoundFile, Listing } from "./listing.ts";
 
 type Known = Pick<
   FileFinder,
-  "lake" | "open" | "parked" | "waiting" | "closed" | "isSamePath"
+  "lake" | "open" | "parked" | "waiting" | "closed" | "loss" | "isSamePath"
 >;
 
 /** The files of Delta tables in one listing. */
@@ -50,10 +50,15 @@ export class TableFiles {
   async *choose(): AsyncGenerator<ReadGap, Listing> {
     const { copies, originals, sent, isSettled, gaps } = await this.#rewrites();
     yield* gaps;
+    const known = this.#known;
+    if (known.waiting.size === 0) known.loss = undefined;
     if (isSettled) this.#forgetRemoved();
+    if (!isSettled && this.#byPath.size > 0) {
+      known.loss ??= { ...firstBookmark("0-0"), modifiedMs: newestMsOf(known) };
+    }
     const listing = this.#listing;
     this.#sent = sent;
-    this.#isUnsure = originals.size > 0 && !this.#known.closed.isExact;
+    this.#isUnsure = originals.size > 0 && !known.closed.isExact;
     if (copies.size === 0) return listing;
     const files = [
       ...originals.values().map((path) => this.#byPath.get(path)!),
@@ -103,16 +108,18 @@ export class TableFiles {
 }
 
 function lostFiles(
-  { lake, open, parked, closed, isSamePath }: Known,
+  known: Known,
   found: readonly FoundFile[],
 ): LostFiles | undefined {
+  const { lake, open, parked, closed, isSamePath } = known;
   const ids = new Set(found.map(({ id }) => id));
   const unnamed = found.filter(({ id }) => !open.has(id) && !parked.has(id));
   const hasAll = ids.isSupersetOf(parked) && closed.areAllIn(unnamed);
   if (hasAll || !isSamePath) return undefined;
-  return {
-    newestMs: parked.values()
-      .reduce((ms, it) => Math.max(ms, it.modifiedMs), closed.newestMs),
-    matches: (path) => lake.matches(path),
-  };
+  return { newestMs: newestMsOf(known), matches: (path) => lake.matches(path) };
+}
+
+function newestMsOf({ open, parked, closed }: Known): number {
+  return [...parked.values(), ...open.values().map((it) => it.bookmark)]
+    .reduce((ms, it) => Math.max(ms, it.modifiedMs), closed.newestMs);
 }

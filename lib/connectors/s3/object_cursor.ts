@@ -6,6 +6,7 @@
  * The cluster stores cursors, so later versions must read this form:
  * `s3:SCOPE[SPANS] TIME VERSION,VERSION,… [VERSION BYTE LINE]`. A version that ends with `!` was
  * skipped, and is unread. A stored cursor can lack SPANS. All objects up to TIME then count as read.
+ * A version of no object stands for the objects that the spans have lost.
  */
 import { beginning, type Position } from "../shared/formats/row.ts";
 import { digest } from "../shared/contract/digest.ts";
@@ -169,6 +170,15 @@ export class ObjectCursor {
       this.#forget(version);
     }
     this.#gone = new Set();
+    this.#hasDropped = false;
+  }
+
+  /** Makes the text lack an object until `forgetLeft`, if a listing has lacked one. */
+  keepLoss(): void {
+    if (!this.#hasDropped) return;
+    const ms = Math.max(0, this.newestMsIfLacking!);
+    this.#read.add(`${ms.toString(36)}-0`);
+    this.#text = undefined;
     this.#hasDropped = false;
   }
 

@@ -44,7 +44,7 @@ export class TableObjects {
       const known = [...progress.keys()]
         .filter((key) => progress.get(key) !== "unread");
       cursor.forgetLeft(listed(known.filter((key) => lake.isRemoved(key))));
-    }
+    } else if (progress.size > 0) cursor.keepLoss();
     for (const object of listed(sent)) cursor.markRead(object);
     return [
       ...listed([...originals].filter((key) => progress.get(key) !== "read")),

@@ -37,7 +37,12 @@ export class DeltaBucket extends DeltaTable implements Disposable {
 
   /** As `read`, but the source does not get past its first gap. */
   async waitsAt(): Promise<string | undefined> {
-    return (await this.readAll(true)).gaps[0]?.id;
+    return (await this.readAll("gap")).gaps[0]?.id;
+  }
+
+  /** The source stores its cursor, and dies before its first row. */
+  async crash(): Promise<void> {
+    await this.readAll("records");
   }
 
   [Symbol.dispose](): void {
@@ -52,14 +57,14 @@ export class DeltaBucket extends DeltaTable implements Disposable {
     await this.#bucket.send(this.#root + path, { method: "DELETE" });
   }
 
-  protected async readAll(waits = false) {
+  protected async readAll(endsAt?: "gap" | "records") {
     const reader = await driver.open(this.#options, stageOf()) as Reader;
     const { signal } = new AbortController(), cursor = this.#cursor;
     const rows: string[] = [], gaps: ReadGap[] = [];
     const events = reader.read({ partition: 0, cursor, signal, until: "now" });
     for await (const event of events) {
       if (event.kind === "gap" && event.onGap === "stop") gaps.push(event);
-      if (waits && gaps.length > 0) break;
+      if (endsAt === "gap" ? gaps.length > 0 : event.kind === endsAt) break;
       for (const record of recordsOf(event)) {
         this.#cursor = record.cursor;
         if (!record.skip) rows.push(textOf(record.payload));

@@ -41,6 +41,14 @@ testOrSkip(minioMissing, "s3 follows a large Delta table", async (t) => {
     },
   );
 
+  await t.step("a crash hides no delete in an unread copy", async () => {
+    await table.commit(["a2", "a3"], ["aa"], false);
+    await table.vacuum("a2", "a3");
+    await table.crash();
+    await table.commit(["aa"], ["d"]);
+    assertEquals(await read(), ["d", "stop Commit 5"]);
+  });
+
   await t.step("it waits at an expired delete", async () => {
     await table.commit(["a1"], []);
     await table.commit([], ["c"]);

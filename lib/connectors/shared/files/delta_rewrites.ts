@@ -10,7 +10,8 @@
  *   the same, and a vacuum      a lost file   a gap, because the lost file can be a
  *   has expired, and took a     a             a gap, because a checkpoint does not say where the rows of a are
  *
- * The cursor then forgets a. Otherwise a would look like the last case when its commit expires.
+ * The cursor then forgets a. Otherwise a would look like the last case when its commit expires. But while an unread
+ * file has copies of sent rows, the cursor must keep a lost file. Otherwise a crash would hide a delete in that copy.
  */
 
 /** What the cursor says about a file. */

@@ -1,45 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { Follower } from "../../../../fixtures/drivers/file_follower.ts";
-import {
-  DeltaTable,
-  expiries,
-} from "../../../../fixtures/formats/delta_table.ts";
+import { DeltaFolder } from "../../../../fixtures/formats/delta_folder.ts";
+import { expiries } from "../../../../fixtures/formats/delta_table.ts";
 import { inFolder } from "../../../../fixtures/process/in_folder.ts";
-
-class Table extends DeltaTable {
-  readonly #folder: string;
-  #cursor = "";
-  options = {};
-
-  constructor(folder: string) {
-    super();
-    this.#folder = folder;
-    Deno.mkdirSync(`${folder}/_delta_log`);
-  }
-
-  protected async write(path: string, bytes: Uint8Array): Promise<void> {
-    const seconds = 1_700_000_000 + this.version;
-    await Deno.writeFile(`${this.#folder}/${path}`, bytes);
-    await Deno.utime(`${this.#folder}/${path}`, seconds, seconds);
-  }
-
-  protected remove(path: string): Promise<void> {
-    return Deno.remove(`${this.#folder}/${path}`);
-  }
-
-  /** Two passes. */
-  protected async readAll() {
-    const path = `${this.#folder}/*.parquet`;
-    using follower = new Follower(path, this.#cursor, this.options);
-    const rows = [...await follower.read(), ...await follower.read()];
-    this.#cursor = follower.cursor;
-    return { rows, gaps: follower.gaps };
-  }
-}
 
 Deno.test("a compaction of a Delta table sends only the unread rows", () =>
   inFolder(async (folder) => {
-    const table = new Table(folder);
+    const table = new DeltaFolder(folder);
     await table.commit([], ["a", "b"]);
     await table.commit(["a", "b"], ["ab"], false);
     await table.commit([], ["c"]);
@@ -58,7 +24,7 @@ Deno.test("a compaction of a Delta table sends only the unread rows", () =>
 
 Deno.test("a compaction of a Delta table loses no row that a vacuum has taken unread", () =>
   inFolder(async (folder) => {
-    const table = new Table(folder);
+    const table = new DeltaFolder(folder);
     await table.commit([], ["a"]);
     assertEquals(await table.read(), "a");
     await table.commit([], ["b"]);
@@ -69,7 +35,7 @@ Deno.test("a compaction of a Delta table loses no row that a vacuum has taken un
 
 Deno.test("a delete in a Delta table is a gap only if its rows were read", () =>
   inFolder(async (folder) => {
-    const table = new Table(folder);
+    const table = new DeltaFolder(folder);
     await table.commit([], ["ab"]);
     assertEquals(await table.read(), "ab");
     await table.commit([], ["cd"]);
@@ -99,7 +65,7 @@ const vacuums: Readonly<Record<string, readonly [string, number?]>> = {
 for (const [name, [steps, version]] of Object.entries(vacuums)) {
   Deno.test(`a vacuum of a Delta table neither hides nor makes a gap: ${name}`, () =>
     inFolder(async (folder) => {
-      const table = new Table(folder);
+      const table = new DeltaFolder(folder);
       table.options = { exclude: ["x.parquet"] };
       await table.play(steps);
       assertEquals(table.gaps, version ? [`stop Commit ${version}`] : []);
@@ -109,7 +75,7 @@ for (const [name, [steps, version]] of Object.entries(vacuums)) {
 for (const [name, [steps, rows, waits]] of Object.entries(expiries)) {
   Deno.test(`an expired commit of a Delta table neither hides nor makes a gap: ${name}`, () =>
     inFolder(async (folder) => {
-      const table = new Table(folder);
+      const table = new DeltaFolder(folder);
       assertEquals([await table.play(steps), table.gaps], [
         rows,
         waits ? ["stop Commits "] : [],
