@@ -10,6 +10,14 @@ export const fileMutants: readonly Mutant[] = [{
   }],
   job: "lib/connectors/shared/files/delta_rewrites",
 }, {
+  name: "files: a renamed CSV file is read as text",
+  edits: [{
+    file: "lib/connectors/file/definition.ts",
+    from: "[name, path].map(",
+    to: "[name].map(",
+  }],
+  job: "lib/connectors/file/file_finder",
+}, {
   name: "files: a delete in a Delta table passes unseen",
   edits: [{
     file: "lib/connectors/shared/files/delta_rewrites.ts",

@@ -388,14 +388,15 @@ export function hasEvents({ format, multiline }: FileSourceOptions): boolean {
   return format === "container" || multiline !== undefined;
 }
 
-/** The format of a file that is not binary. */
+/** The format of a file that is not binary. A file that is now `a.csv.old` keeps the format of `path`. */
 export function sourceFormat(
-  { format, records_at, multiline }: FileSourceOptions,
-  path: string,
+  { path, format, records_at, multiline }: FileSourceOptions,
+  name: string,
 ): InputFormat {
   if (multiline || format === "container") return "text";
   if (records_at || isBinary(format)) return "json";
-  return textFormat({ format }, path);
+  const formats = [name, path].map((it) => textFormat({ format }, it));
+  return formats.find((it) => it !== "text" && it !== "unknown") ?? formats[0]!;
 }
 
 export function sinkFolder({ folder, path }: FileSinkOptions): string {

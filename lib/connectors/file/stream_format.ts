@@ -46,7 +46,8 @@ export function streamFormat(
     requireData(text, { names, mediaType }, options, takesError);
   }
   const name = names.find((name) => formatOfName(name) !== "text");
-  const format = sourceFormat(options, name ?? names.at(-1)!);
+  const path = name ?? names.at(-1)!;
+  const format = sourceFormat({ ...options, path }, path);
   // Only the server or the options can tell one column from lines of text.
   const isTable = mediaType.includes("csv") ||
     !!options.types?.size && oneName.test(text);

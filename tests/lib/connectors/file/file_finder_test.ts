@@ -252,3 +252,20 @@ Deno.test("FileFinder notices an edit in the middle of a file that also grows", 
     await until(async () => (await files.read()).includes("new"));
     assertMatch(files.stage.logged.join(), /overwritten/);
   }));
+
+for (const [name, pattern] of [["a.csv", "a.csv"], ["a.tsv", "*.tsv"]]) {
+  Deno.test(`FileFinder reads a renamed file of ${pattern} in its format`, () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/${name}`;
+      for (const read of ["", "1\n"]) {
+        Deno.writeTextFileSync(path, `id\n${read}`);
+        using first = new Follower(`${folder}/${pattern}`);
+        await first.read();
+        append(path, "2\n");
+        Deno.renameSync(path, `${path}.old`);
+        Deno.writeTextFileSync(path, "id\n3\n");
+        using second = new Follower(`${folder}/${pattern}`, first.cursor);
+        assertEquals(await second.read(), ['{"id":"2"}', '{"id":"3"}']);
+      }
+    }));
+}
