@@ -165,11 +165,11 @@ testOrSkip(
     await using trial = await Trial.start(server, router, "letters");
     const table = "create table items (id int primary key)";
     await trial.source.unsafe(table);
-    await trial.target.unsafe(table);
-    // The payload of a change has no field "id".
+    // The payload of a change has no field "id". At a table with a key, it would wait.
+    await trial.target`create table history (id int not null)`;
     await trial.apply({
       source: { existing_rows: false, tables: ["items"] },
-      sink: { mirror: false, table: "items" },
+      sink: { mirror: false, table: "history" },
     });
     await trial.source`insert into items values (1)`;
     await until(async () =>
