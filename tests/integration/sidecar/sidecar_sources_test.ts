@@ -373,7 +373,9 @@ Deno.test("a planned stop finishes records that another stage has got, also afte
       await sidecar.close();
       assertEquals(stored.length, 700 * pipelines.length);
     };
-    const [outcomes] = await Promise.all([source.push(numbers(700)), stop()]);
+    // An open producer would dial the stopped pod, and grpc-js keeps the timer of a dial that a close cuts off.
+    const pushed = source.push(numbers(700)).finally(() => source.close());
+    const [outcomes] = await Promise.all([pushed, stop()]);
     assertEquals(outcomes.length, 700);
   };
   await Promise.all([
