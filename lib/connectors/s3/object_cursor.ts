@@ -60,7 +60,7 @@ export class ObjectCursor {
   readonly #seen = new Set<string>();
   /** The versions of `#read` that the last listing lacked. */
   #gone: ReadonlySet<string> = new Set();
-  /** True if a listing lacked a begun object or one of the spans. The text no longer shows that. */
+  /** True if a listing lacked a begun object or an object of the spans. The cursor's text has no trace of such an object. */
   #hasDropped = false;
   #text: string | undefined;
 
@@ -160,7 +160,7 @@ export class ObjectCursor {
   }
 
   /**
-   * Forgets the objects that are gone, and those that their table has removed. With spans it keeps the latter,
+   * Forgets each object that is gone or that its table has removed. A cursor with spans keeps the removed objects,
    * because they are still listed, and the sums must fit a listing.
    */
   forgetLeft(removed: readonly ListedObject[]): void {

@@ -132,7 +132,7 @@ function isAfterLastRead(commit: Commit, lost: LostFiles | undefined): boolean {
 }
 
 /**
- * The commits since the last one that the source has begun, and since those of all unread files. The oldest is first.
+ * The latest commits, oldest first. They reach back to the last begun commit, and to the commit of each unread file.
  * `isWhole` is false if commits can have expired before the source has seen them.
  */
 async function openCommits(

@@ -170,7 +170,7 @@ export class Waits {
     this.#asking = undefined;
   }
 
-  /** Asks for the table's notice, unless only an operator can help. False if the source no longer has the table. */
+  /** Asks for the table's notice, unless only an operator can help. False if the source lacks the table. */
   async #ask(table: StoredWait): Promise<boolean> {
     if (table.hold && !await this.isConfirmed(table)) return true;
     const wanted = { tables: [], table, keys: [] };
