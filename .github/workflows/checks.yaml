@@ -30,5 +30,5 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: npm install -g deno@2.9.10
+      - run: npm install -g deno@2.9.11
       - run: deno task ${{ matrix.task }}

@@ -40,7 +40,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: npm install -g deno@2.9.10
+      - run: npm install -g deno@2.9.11
       # npm accepts a package only if it names the repository of this workflow. Both packages get this field.
       - if: matrix.part == 'npm'
         run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
@@ -86,7 +86,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: npm install -g deno@2.9.10
+      - run: npm install -g deno@2.9.11
       - run: .ci/release upload jsr
 
   registry:

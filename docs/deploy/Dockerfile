@@ -1,6 +1,6 @@
 # A router, and the command `conveyor`. Build it in a checkout, with Docker or Buildah:
 #   docker build -f docs/deploy/Dockerfile -t conveyor .
-FROM docker.io/denoland/deno:2.9.10
+FROM docker.io/denoland/deno:2.9.11
 
 # `cutover` runs pg_dump, which must not be older than the servers. If Debian lacks that version,
 # its script adds PostgreSQL's own repository.

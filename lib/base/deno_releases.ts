@@ -1,6 +1,6 @@
 /** The release of Deno that this package is tested with, and the order of releases. */
 
-export const pinnedDenoRelease = "2.9.10";
+export const pinnedDenoRelease = "2.9.11";
 
 /** A release candidate is older than its release. A canary ("+") is not. */
 export function isOlderRelease(version: string, than: string): boolean {

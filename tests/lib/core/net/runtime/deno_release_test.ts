@@ -19,7 +19,7 @@ Deno.test("releaseWarning() is empty unless a release is known to be unfit", () 
 Deno.test("releaseWarning() names the release, the reason and the solution", () => {
   assertEquals(
     releaseWarning("2.6.10"),
-    "Deno 2.6.10 cannot be used with this package: it cannot serve grpc-js; use Deno 2.9.10",
+    "Deno 2.6.10 cannot be used with this package: it cannot serve grpc-js; use Deno 2.9.11",
   );
   for (const version of ["2.7.0", "2.9.3", "2.9.4-rc.1"]) {
     assertStringIncludes(
@@ -51,7 +51,7 @@ async function written(...versions: string[]): Promise<string> {
 }
 
 Deno.test("warnAboutRelease() warns once about an unfit release", async () => {
-  const lines = (await written("2.9.10", "2.6.0", "2.6.0")).trim().split("\n");
+  const lines = (await written("2.9.11", "2.6.0", "2.6.0")).trim().split("\n");
   assertEquals(lines.length, 1);
   assert(lines[0]!.includes("WARN") && lines[0]!.includes("2.6.0"), lines[0]);
 });
@@ -62,5 +62,5 @@ Deno.test("warnAboutRelease() says how to install the pinned release", async () 
 });
 
 Deno.test("warnAboutRelease() prints nothing for the pinned release", async () => {
-  assertEquals(await written("2.9.10"), "");
+  assertEquals(await written("2.9.11"), "");
 });
