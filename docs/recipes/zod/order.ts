@@ -1,4 +1,4 @@
-import { z } from "npm:zod@4.7.3";
+import { z } from "npm:zod@4.7.4";
 import type { RecordFunction } from "./conveyor.d.ts";
 
 const Order = z.object({ id: z.int(), email: z.email() });

@@ -92,7 +92,7 @@ export const templates: readonly Template[] = [
     "title": "Validate with zod",
     "steps": "echo '{\"id\":2,\"email\":\"bob\"}' >> orders.jsonl\nconveyor once orders.yaml || echo \"exit code $?\"",
     "files": {
-      "order.ts": "import { z } from \"npm:zod@4.7.3\";\nimport type { RecordFunction } from \"./conveyor.d.ts\";\n\nconst Order = z.object({ id: z.int(), email: z.email() });\n\nconst check: RecordFunction = (record) => {\n  const { data, error } = Order.safeParse(record.json);\n  if (error) throw new Error(z.prettifyError(error).replace(/\\s+/g, \" \"));\n  return { ...record, json: data };\n};\n\nexport default check;\n",
+      "order.ts": "import { z } from \"npm:zod@4.7.4\";\nimport type { RecordFunction } from \"./conveyor.d.ts\";\n\nconst Order = z.object({ id: z.int(), email: z.email() });\n\nconst check: RecordFunction = (record) => {\n  const { data, error } = Order.safeParse(record.json);\n  if (error) throw new Error(z.prettifyError(error).replace(/\\s+/g, \" \"));\n  return { ...record, json: data };\n};\n\nexport default check;\n",
       "orders.jsonl": "{\"id\":1,\"email\":\"ann@example.com\"}\n",
       "orders.test.yaml": "cases:\n  - name: refuses an invalid email\n    input:\n      - json: { id: 1, email: ann@example.com }\n      - json: { id: 2, email: bob }\n    dead_letters:\n      - { stage: check, reason: Invalid email }\n    sinks:\n      out:\n        - json.id: 1\n",
       "orders.yaml": "id: orders\nstages:\n  - { id: in, connector: { file: { path: orders.jsonl } } }\n  - { id: check, function: { file: order.ts } }\n  - { id: out, connector: { file: { path: valid.jsonl } } }\nedges: [in -> check -> out]\n"
