@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "7e872954cdb5429d4cdb1325f531cfaf95294c4450a045a6d95275c54175d5c6";
+  "8c185b21956313c0aecae086eda7464b76f6624e9a6a9b0092b183ff1959b029";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -92,7 +92,10 @@ export interface CheckpointServiceMethods {
     response: GetWatermarkResponse;
     kind: "unary";
   };
-  /** Saves the checkpoint of a service. Replaces the previous one. */
+  /**
+   * Saves the checkpoint of a service. Replaces the previous one.
+   * INVALID_ARGUMENT for a service_id under which routers keep their own state.
+   */
   saveCheckpoint: {
     request: SaveCheckpointRequest;
     response: SaveCheckpointResponse;
@@ -114,9 +117,9 @@ export interface CheckpointServiceMethods {
     kind: "server_stream";
   };
   /**
-   * Deletes the checkpoint of a service. FAILED_PRECONDITION for the cursor of
-   * a source, for the state of routers, and until every router supports this
-   * method.
+   * Deletes the checkpoint of a service. FAILED_PRECONDITION for the state of
+   * routers, and for the cursor of a source. The cursors of a connector can be
+   * deleted after their pipeline.
    */
   deleteCheckpoint: {
     request: DeleteCheckpointRequest;

@@ -73,8 +73,8 @@ export const counterMutants: readonly Mutant[] = [{
   job: "integration/hosting/restore",
   edits: [{
     file: "lib/sdk/cursors/cursor_read.ts",
-    from: "numberAfter(latest.reserved, systemClock.nowMs())",
-    to: "latest.reserved",
+    from: "numberAfter(known, systemClock.nowMs())",
+    to: "known",
   }],
 }, {
   name: "restored function counts its polls again",

@@ -64,23 +64,23 @@ export const dashboardMutants: readonly Mutant[] = [
   mutant(
     "a source's token reads the cursor of a connector",
     "lib/router/handlers/checkpoint/checkpoint_handler",
-    "lib/router/handlers/checkpoint/checkpoint_handler.ts",
-    "!seesRecords(role) && isStageState",
-    "false && isStageState",
+    "lib/router/handlers/checkpoint/service_checkpoints.ts",
+    "!seesRecords(role) && routersState",
+    "false && routersState",
   ),
   mutant(
     "the checkpoints of a pipeline have the cursors of its connectors",
     "integration/access/failures_marker",
     "lib/router/handlers/checkpoint/checkpoint_handler.ts",
-    "!isStageState(state, serviceId)",
+    "!routersState(state, serviceId)",
     "serviceId",
   ),
   mutant(
     "a source's token reads the cursor of a removed stage",
     "lib/router/handlers/checkpoint/checkpoint_handler",
-    "lib/router/handlers/checkpoint/stage_state.ts",
-    "[present, ...earlier]",
-    "[present]",
+    "lib/router/handlers/checkpoint/routers_state.ts",
+    "wasHostedName(state, source);",
+    "false;",
   ),
   mutant(
     "a source's token reads a cursor that no history has",
@@ -92,9 +92,9 @@ export const dashboardMutants: readonly Mutant[] = [
   mutant(
     "a source's token reads the cursor of an old reset",
     "lib/router/handlers/checkpoint/checkpoint_handler",
-    "lib/router/handlers/checkpoint/stage_state.ts",
-    "resetIds.test(stored.checkpointId)",
-    "false",
+    "lib/router/handlers/checkpoint/routers_state.ts",
+    " || kind !== sourceKinds.cursor",
+    "",
   ),
   mutant(
     "a recovery lets a source's token read old cursors",
@@ -134,9 +134,9 @@ export const dashboardMutants: readonly Mutant[] = [
   mutant(
     "another user reads the notes of a mirror",
     "integration/access/failures_marker",
-    "lib/router/handlers/checkpoint/stage_state.ts",
-    "if (key.startsWith(gapKeysPrefix)) return true;",
-    "",
+    "lib/router/handlers/checkpoint/routers_state.ts",
+    "const meaning = meaningOfKey(key);",
+    "const meaning = meaningOfKey(key);\n  if (!meaning.source) return undefined;",
   ),
   mutant(
     "another user gets the words with a call of routers",

@@ -296,6 +296,22 @@ export const leakMutants: readonly Mutant[] = [{
     to: "true",
   }],
 }, {
+  name: "leaks: a source overwrites the cursor of a connector",
+  job: "integration/access/checkpoints",
+  edits: [{
+    file: "lib/router/handlers/checkpoint/service_checkpoints.ts",
+    from: "if (taken) {",
+    to: "if (taken && !taken.source) {",
+  }],
+}, {
+  name: "leaks: a deleted cursor frees its sequence numbers",
+  job: "integration/access/checkpoints",
+  edits: [{
+    file: "lib/router/handlers/checkpoint/left_cursors.ts",
+    from: "await passReservedNumbers(replicated, source);",
+    to: "",
+  }],
+}, {
   name: "leaks: a team sees the blocked record of another team",
   job: "integration/dead_letters/set_aside",
   filter: "through any router",

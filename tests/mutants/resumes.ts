@@ -22,7 +22,7 @@ export const resumeMutants: readonly Mutant[] = [{
   job: "lib/sdk/cursors/read_numbers",
   edits: [{
     file: "lib/sdk/cursors/cursor_read.ts",
-    from: ": latest === undefined",
+    from: ": isFirst",
     to: ": true",
   }],
 }, {

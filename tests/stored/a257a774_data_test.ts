@@ -11,7 +11,6 @@ import { storedIdentity } from "../../lib/core/cluster/store/stored_identity.ts"
 import { liftedState } from "../../lib/connectors/shared/mirror/backfill/floor.ts";
 import { firstState } from "../../lib/connectors/shared/mirror/backfill/progress.ts";
 import { mirrorGapCommits } from "../../lib/connectors/shared/mirror/limits.ts";
-import { turnKeysPrefix } from "../../lib/router/handlers/checkpoint/checkpoint_handler.ts";
 import { remainsOf } from "../../lib/router/recovery/remains.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import { linesOf, push, query } from "../fixtures/releases/pipelines.ts";
@@ -86,7 +85,7 @@ Deno.test("a data directory of release a257a774", (t) =>
   inWritten("a257a774/router", async (cwd) => {
     await t.step("has the stored turns of its producers", async () => {
       const { state } = await remainsIn(`${cwd}/data`);
-      assertEquals(state.checkpoints.under(turnKeysPrefix).length > 0, true);
+      assertEquals(state.checkpoints.under("conveyor-turns/").length > 0, true);
     });
 
     await Deno.remove(`${cwd}/pipelines/served.yaml`);

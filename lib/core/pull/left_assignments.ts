@@ -7,8 +7,9 @@ import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import type { ReplicatedState } from "../cluster/consensus/replicated_state.ts";
 import { readFile, replaceFile } from "../cluster/store/replace_file.ts";
+import { clusterKinds } from "../net/access/checkpoint_kinds.ts";
 import { type AssignmentRecord, withoutLease } from "./assignment_record.ts";
-import { assignmentKeysPrefix, StoredAssignment } from "./stored_assignment.ts";
+import { StoredAssignment } from "./stored_assignment.ts";
 
 export class LeftAssignments {
   readonly #replicated: ReplicatedState;
@@ -34,17 +35,21 @@ export class LeftAssignments {
     const ended = await this.#ended;
     const { checkpoints } = this.#replicated.state;
     await Promise.all(
-      checkpoints.under(assignmentKeysPrefix).flatMap(({ serviceId: key }) => {
-        const stored = new StoredAssignment(this.#replicated, key);
-        const change = (record: AssignmentRecord): AssignmentRecord =>
-          [
-            ...ended,
-            ...record.holder === leaseId && !isUsed(key) ? [leaseId] : [],
-          ]
-            .reduce(withoutLease, record);
-        const record = stored.record!;
-        return change(record) === record ? [] : [stored.update(change, signal)];
-      }),
+      checkpoints.under(clusterKinds.holders.prefix).flatMap(
+        ({ serviceId: key }) => {
+          const stored = new StoredAssignment(this.#replicated, key);
+          const change = (record: AssignmentRecord): AssignmentRecord =>
+            [
+              ...ended,
+              ...record.holder === leaseId && !isUsed(key) ? [leaseId] : [],
+            ]
+              .reduce(withoutLease, record);
+          const record = stored.record!;
+          return change(record) === record
+            ? []
+            : [stored.update(change, signal)];
+        },
+      ),
     );
   }
 

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { Code, hasCode } from "../../base/errors.ts";
 import type { ReplicatedState } from "../cluster/consensus/replicated_state.ts";
 import { noCheckpoint } from "../cluster/state/checkpoints.ts";
+import { clusterKinds } from "../net/access/checkpoint_kinds.ts";
 import { type AssignmentRecord, freeAssignment } from "./assignment_record.ts";
 
 /** The part of a source that one router pulls. */
@@ -11,13 +12,10 @@ export interface Assignment {
   readonly partition: number;
 }
 
-/** Begins the service id of each such checkpoint. */
-export const assignmentKeysPrefix = "conveyor/shares/";
-
 /** A source id can be as long as a whole key, so a key has its digest. */
 export function assignmentKey({ sourceId, partition }: Assignment): string {
   const name = createHash("sha256").update(sourceId).digest("hex");
-  return `${assignmentKeysPrefix}${name.slice(0, 32)}/${partition}/`;
+  return `${clusterKinds.holders.prefix}${name.slice(0, 32)}/${partition}/`;
 }
 
 /** A checkpoint in the state is replaced, and never changed. */

@@ -10,14 +10,12 @@ import type { ReplicatedState } from "../cluster/consensus/replicated_state.ts";
 import type { Fence } from "../flow/acks/fence.ts";
 import type { Rewound } from "../flow/acks/inbound_batch.ts";
 import { ReadTrail } from "../flow/acks/read_trail.ts";
+import { meaningOfKey, sourceKinds } from "../net/access/checkpoint_kinds.ts";
 import { decodePassed, encodePassed } from "./passed_form.ts";
 import type { Assignment } from "./stored_assignment.ts";
 
 /** Time for the cluster to store a trail. Then its records come again. */
 const trailWriteMs = 3_000;
-const trailCheckpointId = "conveyor/passed";
-/** Follows the id of a pipeline in the key of a trail. */
-const trailEnding = /\/[^/]*\/\d+\/passed\/$/;
 
 /** Names the stored cursor of a partition. */
 export interface CursorMark {
@@ -57,7 +55,7 @@ export class StoredTrail {
     const { replicated: { state }, markOf } = this.#parts;
     const mark = this.#mark = markOf(this.#assignment);
     const { checkpointId, data } = state.checkpoints.get(this.#key) ?? {};
-    if (checkpointId !== trailCheckpointId || !data?.length) return;
+    if (checkpointId !== sourceKinds.trail.id || !data?.length) return;
     this.#hasInherited = true;
     // Requests to rewind can have followed the trail.
     for (const id of [...mark.rewinds.map(({ id }) => id - 1), lastId(mark)]) {
@@ -133,7 +131,7 @@ export async function removeTrails(
 ): Promise<void> {
   const trails = replicated.state.checkpoints.under(`${pipelineId}/`)
     .filter(({ serviceId, data }) =>
-      data.length > 0 && serviceId.replace(trailEnding, "") === pipelineId
+      data.length > 0 && isTrailOf(pipelineId, serviceId)
     );
   await Promise.allSettled(
     trails.map(({ serviceId }) =>
@@ -142,12 +140,23 @@ export async function removeTrails(
   );
 }
 
+/** The id of another pipeline can begin with this id and a slash. */
+function isTrailOf(pipelineId: string, key: string): boolean {
+  const { kind, source } = meaningOfKey(key);
+  return kind === sourceKinds.trail &&
+    source?.lastIndexOf("/") === pipelineId.length;
+}
+
 function saveTrail(
   replicated: ReplicatedState,
   serviceId: string,
   data: Uint8Array,
 ): Promise<unknown> {
-  const saveCheckpoint = { serviceId, checkpointId: trailCheckpointId, data };
+  const saveCheckpoint = {
+    serviceId,
+    checkpointId: sourceKinds.trail.id,
+    data,
+  };
   const action = "store the records that have passed a waiting one";
   return withTimeout(
     replicated.timeoutMs(trailWriteMs),

@@ -6,6 +6,7 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { foundingId } from "../../core/cluster/consensus/lineage.ts";
 import type { State } from "../../core/cluster/state/state.ts";
+import { clusterKinds } from "../../core/net/access/checkpoint_kinds.ts";
 import type { SparePlace } from "./spare_rules.ts";
 
 export interface Report {
@@ -22,7 +23,7 @@ export interface Report {
 }
 
 const checkpointId = "conveyor/letters";
-export const reportsPrefix = `${checkpointId}/`;
+const reportsPrefix = clusterKinds.letters.prefix;
 
 /** A checkpoint in the state is replaced, and never changed. */
 const parsed: WeakMap<object, Report> = new WeakMap();

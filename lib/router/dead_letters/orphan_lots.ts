@@ -8,6 +8,7 @@ import { foundingId } from "../../core/cluster/consensus/lineage.ts";
 import type { ReplicatedState } from "../../core/cluster/consensus/replicated_state.ts";
 import { noCheckpoint } from "../../core/cluster/state/checkpoints.ts";
 import type { State } from "../../core/cluster/state/state.ts";
+import { clusterKinds } from "../../core/net/access/checkpoint_kinds.ts";
 import { type Report, reportOf } from "./letter_reports.ts";
 import {
   awaitsHolder,
@@ -24,7 +25,7 @@ export interface Orphan extends OrphanLot {
   readonly how: string;
 }
 
-export const orphansPrefix = "conveyor/spares/";
+const orphansPrefix = clusterKinds.spares.prefix;
 
 /** A checkpoint in the state is replaced, and never changed. */
 const parsed: WeakMap<object, Orphan> = new WeakMap();

@@ -9,20 +9,10 @@ import type { NodeIdentity } from "../../core/cluster/store/store.ts";
 import { hostedStages } from "../../pipelines/plan/hosted_stages.ts";
 import { keepsFiles, placingOf } from "../../pipelines/plan/placement.ts";
 import { storedPlan } from "../../pipelines/plan/stored_plan.ts";
-import { lettersText, reportsPrefix } from "../dead_letters/letter_reports.ts";
-import { lettersOnlyAt, orphansPrefix } from "../dead_letters/orphan_lots.ts";
+import { lettersText } from "../dead_letters/letter_reports.ts";
+import { lettersOnlyAt } from "../dead_letters/orphan_lots.ts";
 import { keptNamesMax } from "../limits.ts";
-import {
-  notesPrefix,
-  writtenFiles,
-} from "../hosting/placement/written_files.ts";
-
-/** Of the checkpoints that say what the routers have. A restore changes no router's disk, so it keeps them. */
-export const keptPrefixes: string[] = [
-  reportsPrefix,
-  orphansPrefix,
-  notesPrefix,
-];
+import { writtenFiles } from "../hosting/placement/written_files.ts";
 
 /** The router that is asked. A `StartedNode` is one. */
 export interface KeptView {

@@ -31,9 +31,9 @@ import type {
 import { withoutSecrets } from "../../pipelines/plan/hidden_secrets.ts";
 import { checkedPlan } from "../handlers/admin/pipeline_checks.ts";
 import {
-  isStageState,
-  type StageStates,
-} from "../handlers/checkpoint/stage_state.ts";
+  type CheckpointFacts,
+  routersState,
+} from "../handlers/checkpoint/routers_state.ts";
 import type { OwnerToken } from "./owner_token.ts";
 
 export interface OwnerGateParts {
@@ -41,7 +41,7 @@ export interface OwnerGateParts {
   readonly members: Pick<PeerRuns, "hasSecretDigest">;
   readonly founders: readonly string[];
   readonly host: ConnectorHost;
-  readonly state: StageStates;
+  readonly state: CheckpointFacts;
 }
 
 type AnyHandler = (request: unknown, call: CallContext) => unknown;
@@ -108,7 +108,7 @@ export class OwnerGate implements ServiceHost {
         // The handler brings the state up to date.
         const answer = await handler(request, call);
         const { serviceId } = request as GetCheckpointRequest;
-        if (isStageState(this.#parts.state, serviceId)) {
+        if (routersState(this.#parts.state, serviceId)) {
           this.#requireOwnerOrMember("always", call);
         }
         return answer;

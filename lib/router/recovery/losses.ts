@@ -10,8 +10,8 @@ import {
   lettersText,
   reporters,
   reportOf,
-  reportsPrefix,
 } from "../dead_letters/letter_reports.ts";
+import { clusterKinds } from "../../core/net/access/checkpoint_kinds.ts";
 
 export interface Loss {
   readonly kind: "change" | "deletion" | "letters";
@@ -67,7 +67,8 @@ function lostLetters(
   const was = reportOf(lost, owner.clusterId, nodeId);
   if (was === undefined || nodeId === owner.nodeId) return [];
   const reportedAtMs = (state: State): number =>
-    state.checkpoints.get(reportsPrefix + nodeId)?.createdAtMs ?? 0;
+    state.checkpoints.get(clusterKinds.letters.prefix + nodeId)?.createdAtMs ??
+      0;
   if (reportedAtMs(lost) <= (forkMs ?? reportedAtMs(present))) return [];
   const left = new Map(reportOf(present, owner.clusterId, nodeId)?.pipelines);
   return was.pipelines.flatMap(([pipelineId, count]) => {

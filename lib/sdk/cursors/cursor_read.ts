@@ -110,11 +110,14 @@ export class CursorRead {
     const { cursor, rewind }: Partial<SavedCursor> = latest?.epoch === epoch
       ? latest
       : {};
+    // An operator can delete a cursor, and then reset the offset that has taken over its numbers.
+    const isFirst = latest === undefined && epoch === 0;
     const knowsAllReads = parts.isAlone === true &&
-      (earlier ? earlier.#knowsAllReads : latest === undefined);
-    const reserved = latest && !knowsAllReads
-      ? numberAfter(latest.reserved, systemClock.nowMs())
-      : latest?.reserved ?? firstNumber;
+      (earlier ? earlier.#knowsAllReads : isFirst);
+    const known = latest?.reserved ?? firstNumber;
+    const reserved = isFirst || knowsAllReads
+      ? known
+      : numberAfter(known, systemClock.nowMs());
     const saved = { cursor, reserved, epoch, ...rewind && { rewind } };
     const read = new CursorRead(parts, saved, latest);
     read.#knowsAllReads = knowsAllReads;

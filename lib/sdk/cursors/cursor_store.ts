@@ -1,6 +1,7 @@
 /** Stores the cursors of a source: one checkpoint for each partition. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
+import { sourceKinds } from "../../core/net/access/checkpoint_kinds.ts";
 import { cursorNumbers } from "./limits.ts";
 import type { Rewind } from "./rewind.ts";
 
@@ -61,9 +62,6 @@ export async function advanceCursor(
   return true;
 }
 
-/** Distinguishes cursors from the checkpoints that services save themselves. */
-export const cursorCheckpointId = "conveyor/cursor";
-
 /** The service id of a partition's checkpoint. No stage has a name that ends with a slash. */
 export function cursorKey(sourceId: string, partition: number): string {
   return partition === 0 ? sourceId : `${sourceId}/${partition}/`;
@@ -85,7 +83,7 @@ export function checkpointOf(
   });
   return {
     serviceId: cursorKey(sourceId, partition),
-    checkpointId: cursorCheckpointId,
+    checkpointId: sourceKinds.cursor.id,
     data: new TextEncoder().encode(json),
   };
 }
@@ -94,7 +92,7 @@ export function checkpointOf(
 export function isHostedCursor(
   checkpoint: { readonly checkpointId: string; readonly data: Uint8Array },
 ): boolean {
-  return checkpoint.checkpointId === cursorCheckpointId &&
+  return checkpoint.checkpointId === sourceKinds.cursor.id &&
     new TextDecoder().decode(checkpoint.data).endsWith(',"hosted":true}');
 }
 
@@ -104,7 +102,7 @@ export function cursorIn(
     | { readonly checkpointId: string; readonly data: Uint8Array }
     | undefined,
 ): SavedCursor | undefined {
-  if (checkpoint?.checkpointId !== cursorCheckpointId) return undefined;
+  if (checkpoint?.checkpointId !== sourceKinds.cursor.id) return undefined;
   const { cursor, reserved, epoch, rewind } = JSON.parse(
     new TextDecoder().decode(checkpoint.data),
   );

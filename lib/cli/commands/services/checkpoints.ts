@@ -5,7 +5,10 @@ import type { GetCheckpointResponse } from "../../../../proto/messages/checkpoin
 import { schema } from "../../../../proto/schema.ts";
 import { decodeUtf8 } from "../../../../proto/utf8.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import { cursorCheckpointId } from "../../../sdk/cursors/cursor_store.ts";
+import {
+  meaningOfKey,
+  sourceKinds,
+} from "../../../core/net/access/checkpoint_kinds.ts";
 import type { Call } from "../../command.ts";
 import { type Column, printable, rowsOf } from "../../output.ts";
 
@@ -67,16 +70,26 @@ export async function remove(
   await using client = await session.checkpoints();
   if (!flags.isSet("yes")) {
     const { checkpointId, data } = await required(client, serviceId);
-    // The router refuses to delete a cursor, so a confirmation would be in vain.
-    if (checkpointId !== cursorCheckpointId) throw unconfirmed(serviceId, data);
+    if (checkpointId !== sourceKinds.cursor.id) {
+      throw unconfirmed(
+        serviceId,
+        `the service would lose its state of ${data.length} bytes for good`,
+      );
+    }
+    // The router deletes only the cursor of a stage. For another one, a confirmation would be in vain.
+    if (meaningOfKey(serviceId).source?.includes("/")) {
+      throw unconfirmed(
+        serviceId,
+        "the source would lose its cursors for good",
+      );
+    }
   }
   if (!await client.deleteCheckpoint(serviceId)) throw noCheckpoint(serviceId);
   say(`checkpoint of ${quote(serviceId)} deleted`);
 }
 
-function unconfirmed(serviceId: string, data: Uint8Array): ConveyorError {
-  const description =
-    `the service would lose its state of ${data.length} bytes for good; confirm with --yes`;
+function unconfirmed(serviceId: string, loss: string): ConveyorError {
+  const description = `${loss}; confirm with --yes`;
   return new ConveyorError(
     Code.InvalidArgument,
     `Cannot delete the checkpoint ${quote(serviceId)}: ${description}`,

@@ -4,13 +4,19 @@
  * linearizable.
  */
 import type { MessageInit } from "../../../../proto/codec.ts";
-import type { Answer, Command } from "../../../../proto/messages/state.ts";
+import type {
+  Answer,
+  Command,
+  SaveCheckpoint,
+} from "../../../../proto/messages/state.ts";
 import { decodeAnswer, refusalError } from "../state/answer.ts";
 import { encodeCommand } from "../state/command.ts";
 import { levelsOf } from "../state/command_levels.ts";
 import type { State } from "../state/state.ts";
 import type { StateEvent } from "../state/types.ts";
 import { crc32c } from "../../../base/crc32c.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { isListed } from "../../net/access/checkpoint_kinds.ts";
 import type { Metadata } from "./metadata.ts";
 
 /**
@@ -51,6 +57,31 @@ export class ReplicatedState {
     signal?: AbortSignal,
     requestId?: Uint8Array,
   ): Promise<Answer> {
+    for (const { serviceId = "", checkpointId = "" } of savesIn(command)) {
+      invariant(
+        isListed(serviceId, checkpointId),
+        `checkpoint_kinds.ts lacks the checkpoint "${serviceId}"`,
+      );
+    }
+    return await this.#apply(action, command, signal, requestId);
+  }
+
+  /** As `change`, for the checkpoint of a service. */
+  saveForService(
+    saveCheckpoint: MessageInit<SaveCheckpoint>,
+    signal: AbortSignal,
+    requestId: Uint8Array,
+  ): Promise<Answer> {
+    const action = `save a checkpoint of service "${saveCheckpoint.serviceId}"`;
+    return this.#apply(action, { saveCheckpoint }, signal, requestId);
+  }
+
+  async #apply(
+    action: string,
+    command: MessageInit<Command>,
+    signal?: AbortSignal,
+    requestId?: Uint8Array,
+  ): Promise<Answer> {
     const bytes = encodeCommand(command);
     const { answer } = await this.metadata.propose(bytes, {
       levels: levelsOf(command),
@@ -84,6 +115,17 @@ export class ReplicatedState {
     await this.metadata.read(signal ? { signal } : {});
     return this.state;
   }
+}
+
+/** The checkpoints that a command saves. */
+function savesIn(
+  command: MessageInit<Command>,
+): readonly MessageInit<SaveCheckpoint>[] {
+  const { saveCheckpoint, updatePipeline, deletePipeline, changePipelines } =
+    command;
+  if (saveCheckpoint) return [saveCheckpoint];
+  return changePipelines?.steps?.flatMap(savesIn) ??
+    (updatePipeline ?? deletePipeline)?.gaps ?? [];
 }
 
 /**

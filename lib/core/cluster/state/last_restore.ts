@@ -5,9 +5,10 @@
  */
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Command } from "../../../../proto/messages/state.ts";
+import { clusterKinds } from "../../net/access/checkpoint_kinds.ts";
 import { type CheckpointsView, noCheckpoint } from "./checkpoints.ts";
 
-const serviceId = "conveyor/restored";
+const serviceId = clusterKinds.restore.prefix;
 
 /** The command that saves `restoredAt`. Undefined if the checkpoint has it. A late command cannot undo a newer one. */
 export function noteOfRestore(

@@ -1,6 +1,7 @@
 // Pure
 /** Decides which names a limited token reaches. Many names are made of others, such as `PIPELINE/STAGE`. */
 import type { NamePatterns } from "../../../base/name_patterns.ts";
+import { meaningOfKey } from "./checkpoint_kinds.ts";
 
 /** What a process knows about the names of its cluster. */
 export interface NameFacts {
@@ -44,10 +45,6 @@ export type NameKind =
   | "sharedSource";
 
 const progressForm = /^(.*) \(pipeline (.*)\)$/s;
-/** Follows the name of a source in the key of a cursor. */
-export const cursorEnding: RegExp = /\/(\d+\/(start\/|passed\/)?|rewind\/)$/;
-/** The keys of the checkpoints in which routers keep their own state. */
-export const routersKey: RegExp = /^conveyor(-turns)?\//;
 
 /**
  * The names that one token reaches.
@@ -73,9 +70,10 @@ export class Reach {
         return this.patterns.matches(this.#presentIds(name)[0]!);
       case "serviceId":
         return this.#hasName(name) && this.hasServiceWithId(name);
-      case "checkpoint":
-        return !routersKey.test(name) &&
-          this.has(name.replace(cursorEnding, ""), "serviceId");
+      case "checkpoint": {
+        const { source } = meaningOfKey(name);
+        return source !== undefined && this.has(source, "serviceId");
+      }
       case "sharedSource":
         return this.#hasName(name) &&
           this.#facts.readers(name, (each) => this.#hasName(each))

@@ -27,29 +27,27 @@ import {
   raiseWatermarks,
 } from "../../../core/cluster/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../../core/cluster/consensus/replicated_state.ts";
-import { checkpointBytesMax } from "../../../core/cluster/limits.ts";
 import type { Handlers } from "../../../core/net/rpc/handler.ts";
 import { progressName } from "../../../core/flow/admission/progress_name.ts";
 import type { Flow } from "../../../core/flow/front/flow.ts";
-import { assignmentKeysPrefix } from "../../../core/pull/stored_assignment.ts";
-import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
 import type { Reach } from "../../../core/net/access/reach.ts";
-import { seesRecords } from "../../../core/net/access/roles.ts";
 import { audit } from "../audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
 import { bySource, holdsIn } from "./offset_maps.ts";
-import { nameFrom, requestIdOf } from "../request_id.ts";
+import { requestIdOf } from "../request_id.ts";
 import {
   answerForPartition,
   answerForSource,
   type OffsetQuestion,
 } from "./source_offsets_answer.ts";
-import { deleteCheckpoint, listCheckpoints } from "./service_checkpoints.ts";
+import {
+  deleteCheckpoint,
+  getCheckpoint,
+  listCheckpoints,
+  saveCheckpoint,
+} from "./service_checkpoints.ts";
 import { SourceResets } from "./source_resets.ts";
-import { isStageState } from "./stage_state.ts";
-
-/** A stored state can have checkpoints of turns, whose service ids begin with this. Users cannot take these ids. */
-export const turnKeysPrefix = "conveyor-turns/";
+import { isHostedName, routersState } from "./routers_state.ts";
 
 /** The flow that has the offsets. */
 export type OffsetsPort = Pick<Flow, "commitOffsets" | "resumesAt">;
@@ -96,9 +94,15 @@ export class CheckpointHandler implements CheckpointHandlers {
 
   commitOffset: CheckpointHandlers["commitOffset"] = async (
     { sourceId, partition, offset, hold, epoch },
-    { signal },
+    { signal, role },
   ) => {
     requiredString("source_id", sourceId);
+    const isWorker = role === "source" || role === "service";
+    if (isWorker && isHostedName(this.#replicated.state, sourceId)) {
+      const rule =
+        "must not name a connector or a function, whose offsets routers commit";
+      throw invalidArgument("source_id", rule, sourceId);
+    }
     const commit = {
       sourceId,
       partition,
@@ -224,60 +228,19 @@ export class CheckpointHandler implements CheckpointHandlers {
   };
 
   saveCheckpoint: CheckpointHandlers["saveCheckpoint"] = async (
-    { serviceId, checkpointId, data, sourceOffsets },
+    request,
     context,
   ) => {
-    requiredString("service_id", serviceId);
-    for (
-      const prefix of [gapKeysPrefix, assignmentKeysPrefix, turnKeysPrefix]
-    ) {
-      if (!serviceId.startsWith(prefix)) continue;
-      const rule = `must not begin with "${prefix}", which routers use`;
-      throw invalidArgument("service_id", rule, serviceId);
-    }
-    if (data.length > checkpointBytesMax) {
-      const rule = `must have at most ${checkpointBytesMax} bytes`;
-      throw invalidArgument("data", rule, data);
-    }
-    const requestId = requestIdOf(context);
-    const { checkpoint } = await this.#replicated.change(
-      `save a checkpoint of service "${serviceId}"`,
-      {
-        saveCheckpoint: {
-          serviceId,
-          checkpointId: checkpointId || nameFrom(requestId),
-          data,
-          sourceOffsets,
-        },
-      },
-      context.signal,
-      requestId,
-    );
-    const { createdAtMs = 0, checkpointId: kept } = checkpoint ?? {};
-    return {
-      success: true,
-      checkpointId: kept,
-      createdAt: timestampOf(createdAtMs),
-    };
+    requiredString("service_id", request.serviceId);
+    return await saveCheckpoint(this.#replicated, request, context);
   };
 
   getCheckpoint: CheckpointHandlers["getCheckpoint"] = async (
     { serviceId },
-    { signal, role },
+    context,
   ) => {
     requiredString("service_id", serviceId);
-    const state = await this.#replicated.upToDate(signal);
-    if (!seesRecords(role) && isStageState(state, serviceId)) {
-      throw new ConveyorError(
-        Code.PermissionDenied,
-        `Cannot read the checkpoint "${serviceId}": it holds the state of a connector or a function, which can quote a record. Use a token of the role operator`,
-      );
-    }
-    const checkpoint = state.checkpoints.get(serviceId);
-    if (checkpoint === undefined) return { found: false };
-    const { checkpointId, data, sourceOffsets, createdAtMs } = checkpoint;
-    const createdAt = timestampOf(createdAtMs);
-    return { found: true, checkpointId, data, sourceOffsets, createdAt };
+    return await getCheckpoint(this.#replicated, serviceId, context);
   };
 
   listCheckpoints: CheckpointHandlers["listCheckpoints"] = (_, context) =>
@@ -353,7 +316,7 @@ export class CheckpointHandler implements CheckpointHandlers {
       [id, state.offsets.list(id)] as const
     );
     const ofServices = state.checkpointsOf(pipeline)
-      .filter(({ serviceId }) => !isStageState(state, serviceId));
+      .filter(({ serviceId }) => !routersState(state, serviceId));
     return {
       serviceCheckpoints: ofServices.map(
         ({ serviceId, checkpointId, data, createdAtMs }) => ({

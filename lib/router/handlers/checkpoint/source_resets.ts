@@ -7,10 +7,7 @@ import type {
   ResetSourceToTimeRequest,
   ResetSourceToTimeResponse,
 } from "../../../../proto/messages/checkpoint.ts";
-import type {
-  ResetOffsets,
-  SaveCheckpoint,
-} from "../../../../proto/messages/state.ts";
+import type { ResetOffsets } from "../../../../proto/messages/state.ts";
 import { Code, ConveyorError, invalidArgument } from "../../../base/errors.ts";
 import { wordsOf } from "../../../connectors/connectors.ts";
 import { firstNumber } from "../../../sdk/cursors/cursor_store.ts";
@@ -29,11 +26,6 @@ import {
 } from "../../hosting/stages/start_cursors.ts";
 import { commitOffsets } from "../../../core/cluster/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../../core/cluster/consensus/replicated_state.ts";
-import {
-  decodeAnswer,
-  refusalError,
-} from "../../../core/cluster/state/answer.ts";
-import { encodeCommand } from "../../../core/cluster/state/command.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
 import { resetRefusal } from "../../../pipelines/plan/checks/replay_checks.ts";
 import { hostedPlans } from "../../../pipelines/plan/stored_plan.ts";
@@ -188,20 +180,14 @@ export class SourceResets {
     );
     while (starts.length > 0) {
       const some = starts.splice(0, startSavesAtOnce);
-      await Promise.all(some.map((each) => this.#saveStart(each, signal)));
+      await Promise.all(
+        some.map((saveCheckpoint) =>
+          this.#replicated.change("store where a source starts", {
+            saveCheckpoint,
+          }, signal)
+        ),
+      );
     }
-  }
-
-  async #saveStart(
-    saveCheckpoint: MessageInit<SaveCheckpoint>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { answer } = await this.#replicated.metadata.propose(
-      encodeCommand({ saveCheckpoint }),
-      { signal },
-    );
-    const { refusal } = decodeAnswer(answer);
-    if (refusal) throw refusalError("store where a source starts", refusal);
   }
 
   async #reset(

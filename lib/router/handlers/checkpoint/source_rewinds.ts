@@ -3,6 +3,7 @@ import type { ResetSourceToTimeResponse } from "../../../../proto/messages/check
 import {
   Code,
   ConveyorError,
+  hasCode,
   invalidArgument,
   quote,
 } from "../../../base/errors.ts";
@@ -23,11 +24,6 @@ import {
   savedCursor,
 } from "../../hosting/stages/start_cursors.ts";
 import type { ReplicatedState } from "../../../core/cluster/consensus/replicated_state.ts";
-import {
-  decodeAnswer,
-  refusalError,
-} from "../../../core/cluster/state/answer.ts";
-import { encodeCommand } from "../../../core/cluster/state/command.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
 import { nameOf } from "../../../pipelines/plan/edits/effect.ts";
 import type { Plan } from "../../../pipelines/plan/plan.ts";
@@ -161,11 +157,12 @@ function chosenSinks(
 }
 
 async function store(
-  { state, metadata }: ReplicatedState,
+  replicated: ReplicatedState,
   sourceId: string,
   request: Omit<RewindRequest, "id">,
   signal: AbortSignal,
 ): Promise<void> {
+  const { state } = replicated;
   const isStored = () =>
     rewindRequests(state, sourceId).some(({ call }) => call === request.call);
   while (!isStored()) {
@@ -175,15 +172,13 @@ async function store(
       request,
       (partition) => savedCursor(state, sourceId, partition),
     );
-    const { answer } = await metadata.propose(
-      encodeCommand({ saveCheckpoint }),
-      { signal },
-    );
-    const { refusal } = decodeAnswer(answer);
-    if (!refusal) return;
-    const error = refusalError(`reset source ${quote(sourceId)}`, refusal);
-    // Another reset was faster.
-    if (error.code !== Code.Aborted) throw error;
+    try {
+      const action = `reset source ${quote(sourceId)}`;
+      return void await replicated.change(action, { saveCheckpoint }, signal);
+    } catch (error) {
+      // Another reset was faster.
+      if (!hasCode(error, Code.Aborted)) throw error;
+    }
   }
 }
 

@@ -43,7 +43,7 @@ import type { CallContext, Handlers } from "../../../core/net/rpc/handler.ts";
 import { Plan } from "../../../pipelines/plan/plan.ts";
 import { hostedPlans } from "../../../pipelines/plan/stored_plan.ts";
 import { RestoredBuffers } from "../admin/edits/restored_buffers.ts";
-import { keptPrefixes } from "../../members/kept.ts";
+import { prefixesOfDisks } from "../../../core/net/access/checkpoint_kinds.ts";
 import { audit } from "../audit.ts";
 import type { PendingPort } from "../admin/pipeline_drain.ts";
 import { nameFrom, requestIdOf } from "../request_id.ts";
@@ -242,7 +242,7 @@ export class BackupHandler implements BackupHandlers {
             signal,
           ),
       );
-      const finishRestore = { restoreId, parts, keeps: keptPrefixes };
+      const finishRestore = { restoreId, parts, keeps: prefixesOfDisks };
       await whileSourcesStop(
         replicated,
         this.#running.pending,

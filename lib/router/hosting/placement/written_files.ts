@@ -21,6 +21,7 @@ import { runStep } from "../stages/hosted_connector.ts";
 import { type OpenGaps, openGaps } from "../stages/open_gaps.ts";
 import { ReplicatedGaps } from "../stages/replicated_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
+import { clusterKinds } from "../../../core/net/access/checkpoint_kinds.ts";
 import { hasChanged } from "./file_changes.ts";
 import { askForSharing } from "./folder_marks.ts";
 import { askMs } from "./limits.ts";
@@ -37,7 +38,7 @@ interface Note extends StageName {
 }
 
 const checkpointId = "conveyor/files";
-export const notesPrefix = `${checkpointId}/`;
+const notesPrefix = clusterKinds.files.prefix;
 
 /** The notes that still count: their stages write into the same folders. */
 export function writtenFiles(state: State, clusterId: string): Note[] {

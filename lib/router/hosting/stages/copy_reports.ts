@@ -25,10 +25,10 @@ import { listed } from "../../../connectors/shared/mirror/name_list.ts";
 import { pathsOf } from "../../../pipelines/plan/mirror_paths.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { CompiledStage } from "../../../core/topology/types.ts";
+import { clusterKinds } from "../../../core/net/access/checkpoint_kinds.ts";
 import {
   gapKey,
   gapKeysOf,
-  gapKeysPrefix,
   type GapState,
   jsonIn,
   noteIn,
@@ -123,7 +123,7 @@ export function copyReports(
 /** The pipelines that may have a report. It takes no digest of the others' ids. */
 export function reportingPipelines(state: GapState): Readonly<Pipeline>[] {
   const owners = new Set(
-    state.checkpoints.under(gapKeysPrefix)
+    state.checkpoints.under(clusterKinds.notes.prefix)
       .filter((each) => each.checkpointId === checkpointId)
       .map((each) => jsonIn<Entry>(each).owner),
   );

@@ -9,6 +9,7 @@ import type { StageName } from "../../../connectors/shared/contract/contract.ts"
 import { digest } from "../../../connectors/shared/contract/digest.ts";
 import type { StoredType } from "../worker/stage_types.ts";
 import type { State } from "../../../core/cluster/state/state.ts";
+import { clusterKinds } from "../../../core/net/access/checkpoint_kinds.ts";
 import type { GapList } from "./gap_list.ts";
 
 export type GapState = Pick<State, "checkpoints" | "pipelines">;
@@ -39,12 +40,10 @@ export type TypeEntry = Owner & StoredType;
 export type GapEntry = FoundEntry | AcceptedEntry | NoteEntry | TypeEntry;
 
 const checkpointId = "conveyor/gaps";
-/** Begins the service id of each such checkpoint. */
-export const gapKeysPrefix = `${checkpointId}/`;
 
 /** Ids can be as long as a whole key, so a key has their digests. */
 export function gapKeysOf(pipelineId: string): string {
-  return `${gapKeysPrefix}${digest([pipelineId])}/`;
+  return `${clusterKinds.notes.prefix}${digest([pipelineId])}/`;
 }
 
 export function gapKey(
@@ -102,7 +101,7 @@ export function noteAt(state: GapState, key: string): string | undefined {
 
 /** The texts with this name, of all stages. */
 export function notesNamed(state: GapState, name: string): NoteEntry[] {
-  return state.checkpoints.under(gapKeysPrefix)
+  return state.checkpoints.under(clusterKinds.notes.prefix)
     .filter(({ serviceId }) => serviceId.endsWith(`/note-${name}/`))
     .flatMap((checkpoint) => gapEntryIn(state, checkpoint) ?? [])
     .filter((entry) => "note" in entry);

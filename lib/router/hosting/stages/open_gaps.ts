@@ -13,12 +13,12 @@ import {
   type FoundEntry,
   gapEntryIn,
   gapKeysOf,
-  gapKeysPrefix,
   type GapState,
   isAboutGaps,
 } from "./gap_checkpoints.ts";
 import { openPart } from "./gap_list.ts";
 import { shellWord } from "../../../base/option_words.ts";
+import { clusterKinds } from "../../../core/net/access/checkpoint_kinds.ts";
 
 /** Gaps of a stage that its status lists. Older gaps are only counted. */
 const gapsListedMax = 20;
@@ -32,7 +32,11 @@ export interface OpenGaps extends StageName {
 /** The stages with open gaps, of one pipeline or of all. */
 export function openGaps(state: GapState, pipelineId?: string): OpenGaps[] {
   const entries = state.checkpoints
-    .under(pipelineId === undefined ? gapKeysPrefix : gapKeysOf(pipelineId))
+    .under(
+      pipelineId === undefined
+        ? clusterKinds.notes.prefix
+        : gapKeysOf(pipelineId),
+    )
     .filter(({ serviceId }) => isAboutGaps(serviceId))
     .flatMap((checkpoint) => gapEntryIn(state, checkpoint) ?? [])
     .filter((entry) => "gaps" in entry || "accepted" in entry);

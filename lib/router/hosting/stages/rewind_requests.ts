@@ -14,6 +14,7 @@ import type { SavedCursor } from "../../../sdk/cursors/cursor_store.ts";
 import { rewound } from "../../../sdk/cursors/rewind.ts";
 import { noCheckpoint } from "../../../core/cluster/state/checkpoints.ts";
 import type { State } from "../../../core/cluster/state/state.ts";
+import { sourceKinds } from "../../../core/net/access/checkpoint_kinds.ts";
 
 type Checkpoints = Pick<State, "checkpoints">;
 
@@ -37,7 +38,7 @@ interface RewindStart {
 }
 
 const keyEnding = "/rewind/";
-const idPrefix = "conveyor/rewind/";
+const idPrefix = sourceKinds.rewinds.id;
 
 /** Each save of a cursor reads the requests. */
 const parsed = new WeakMap<Checkpoint, readonly RewindRequest[]>();

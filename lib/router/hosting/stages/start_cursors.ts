@@ -22,6 +22,7 @@ import type { Assignment } from "../../../core/pull/stored_assignment.ts";
 import type { CursorMark } from "../../../core/pull/stored_trail.ts";
 import { rewindRequests, withRewinds } from "./rewind_requests.ts";
 import type { Progress } from "../../../sdk/cursors/rewind.ts";
+import { sourceKinds } from "../../../core/net/access/checkpoint_kinds.ts";
 
 export type CursorState = Pick<State, "checkpoints" | "position">;
 
@@ -32,8 +33,6 @@ interface Start {
   readonly present?: string | undefined;
   readonly next?: string | undefined;
 }
-
-const startCheckpointId = "conveyor/start";
 
 /** Where the next read of a partition starts, unless the result has an earlier epoch. */
 export function storedCursor(
@@ -98,7 +97,7 @@ export function startCheckpoint(
   const start: Start = { epoch, present: cursorOf(before, epoch), next };
   return {
     serviceId: startKey(sourceId, partition),
-    checkpointId: startCheckpointId,
+    checkpointId: sourceKinds.start.id,
     data: new TextEncoder().encode(JSON.stringify(start)),
   };
 }
@@ -123,7 +122,7 @@ function startOf(
   partition: number,
 ): Start | undefined {
   const checkpoint = checkpoints.get(startKey(sourceId, partition));
-  if (checkpoint?.checkpointId !== startCheckpointId) return undefined;
+  if (checkpoint?.checkpointId !== sourceKinds.start.id) return undefined;
   return JSON.parse(new TextDecoder().decode(checkpoint.data));
 }
 

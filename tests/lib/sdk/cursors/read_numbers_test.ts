@@ -2,7 +2,12 @@ import { assert, assertEquals } from "@std/assert";
 import { CursorRead } from "../../../../lib/sdk/cursors/cursor_read.ts";
 
 /** Starts a read after a checkpoint that has reserved these numbers. */
-function start(isAlone: boolean, reserved?: bigint, earlier?: CursorRead) {
+function start(
+  isAlone: boolean,
+  reserved?: bigint,
+  earlier?: CursorRead,
+  epoch = 0,
+) {
   const saved = reserved ? { cursor: "a", reserved, epoch: 0 } : undefined;
   return CursorRead.start({
     source: {},
@@ -14,7 +19,7 @@ function start(isAlone: boolean, reserved?: bigint, earlier?: CursorRead) {
     earlier,
     store: {
       load: () => Promise.resolve(saved),
-      epoch: () => Promise.resolve(0),
+      epoch: () => Promise.resolve(epoch),
       save: () => Promise.resolve(),
     },
   });
@@ -28,6 +33,14 @@ Deno.test("CursorRead keeps small numbers only if no restore can have hidden a r
   const itsRetry = await start(true, reserved, laterRun);
   const atRouter = await start(false, reserved, await start(false));
   for (const { ledger } of [laterRun, itsRetry, atRouter]) {
+    assert(ledger.next > 2n ** 50n);
+  }
+});
+
+Deno.test("CursorRead uses no number again after a deleted cursor and a reset", async () => {
+  assertEquals((await start(false)).ledger.next, 1n);
+  for (const isAlone of [true, false]) {
+    const { ledger } = await start(isAlone, undefined, undefined, 7);
     assert(ledger.next > 2n ** 50n);
   }
 });

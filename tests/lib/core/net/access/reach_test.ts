@@ -1,14 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { cursorKey } from "../../../../../lib/sdk/cursors/cursor_store.ts";
-import { gapKeysPrefix } from "../../../../../lib/router/hosting/stages/gap_checkpoints.ts";
 import type {
   NameKind,
   Reach,
 } from "../../../../../lib/core/net/access/reach.ts";
 import { progressName } from "../../../../../lib/core/flow/admission/progress_name.ts";
-import { assignmentKeysPrefix } from "../../../../../lib/core/pull/stored_assignment.ts";
-import { turnKeysPrefix } from "../../../../../lib/router/handlers/checkpoint/checkpoint_handler.ts";
 import { reachOf } from "../../../../fixtures/net/team_tokens.ts";
+import { clusterKinds } from "../../../../../lib/core/net/access/checkpoint_kinds.ts";
 
 function assertReaches(
   reach: Reach,
@@ -48,7 +46,7 @@ Deno.test("Reach lacks a service whose id matches, if its name does not", () => 
 });
 
 Deno.test("Reach has the cursors of its sources, and never the checkpoints of routers", () => {
-  const ofRouters = [gapKeysPrefix, assignmentKeysPrefix, turnKeysPrefix];
+  const ofRouters = Object.values(clusterKinds).map(({ prefix }) => prefix);
   assertReaches(
     reachOf("c*,shop"),
     "checkpoint",

@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
 import { checkpointBytesMax } from "../../../../../lib/core/cluster/limits.ts";
 import { offsetsPerTurn } from "../../../../../lib/router/handlers/checkpoint/source_offsets_answer.ts";
@@ -27,6 +27,8 @@ import {
   StateCluster,
   type StateNode,
 } from "../../../../fixtures/state/state_cluster.ts";
+import { clusterKinds } from "../../../../../lib/core/net/access/checkpoint_kinds.ts";
+import { InvariantViolation } from "../../../../../lib/base/invariant.ts";
 
 const { methods } = checkpointService;
 
@@ -299,8 +301,9 @@ Deno.test("getCheckpoint() refuses a source the cursor of a connector, also afte
     await handler.getCheckpoint({ serviceId }, { signal, role });
   const keys = ["orders/in", "orders/in/1/", "orders/in/0/start/"];
   for (const serviceId of [...keys, "orders/own"]) {
+    const kind = serviceId.endsWith("start/") ? "start" : "cursor";
     await replicated.change("save", {
-      saveCheckpoint: { serviceId, checkpointId: "conveyor/cursor" },
+      saveCheckpoint: { serviceId, checkpointId: `conveyor/${kind}` },
     });
   }
   const configCodec = codecOf(
@@ -358,6 +361,54 @@ Deno.test("getCheckpoint() refuses a source the cursors of a connector that no h
     assert((await get(key, "operator")).found);
   }
   assertEquals(cursorIn(await get("gone/service")), saved);
+});
+
+Deno.test("saveCheckpoint() refuses each kind of the routers, also before they have saved it", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { calls, replicated } = cluster.node(1);
+  for (
+    const serviceId of [
+      ...Object.values(clusterKinds).map(({ prefix }) => `${prefix}1`),
+      "conveyor/restored",
+      "p/in/0/start/",
+      "p/in/rewind/",
+      "events/7/passed/",
+    ]
+  ) {
+    const saving = calls.unary(methods.saveCheckpoint, { serviceId });
+    const error = await rejection(saving, Code.InvalidArgument);
+    assertEquals(error.details[0]?.field, "service_id");
+  }
+  assertEquals(replicated.state.checkpoints.size, 0);
+});
+
+Deno.test("a router cannot save a kind of checkpoint that the table lacks", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  for (
+    const [serviceId, checkpointId] of [
+      ["conveyor/tallies/1", "conveyor/tallies"],
+      ["p/in/0/tally/", "conveyor/tally"],
+      ["p/in/0/start/", "conveyor/cursor"],
+    ]
+  ) {
+    const saveCheckpoint = { serviceId, checkpointId };
+    const deletePipeline = { pipelineId: "p", gaps: [saveCheckpoint] };
+    for (
+      const command of [
+        { saveCheckpoint },
+        { deletePipeline },
+        { changePipelines: { steps: [{ deletePipeline }] } },
+      ]
+    ) {
+      await assertRejects(
+        () => replicated.change("save", command),
+        InvariantViolation,
+        serviceId,
+      );
+    }
+  }
+  assertEquals(replicated.state.checkpoints.size, 0);
 });
 
 Deno.test("saveCheckpoint() refuses an oversized checkpoint, and keeps the previous one", async () => {

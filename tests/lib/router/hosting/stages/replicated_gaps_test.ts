@@ -3,7 +3,6 @@ import { Code } from "../../../../../lib/base/errors.ts";
 import { numbers } from "../../../../../lib/core/monitoring/exposition.ts";
 import {
   gapKey,
-  gapKeysPrefix,
 } from "../../../../../lib/router/hosting/stages/gap_checkpoints.ts";
 import { gapMetric } from "../../../../../lib/router/hosting/stages/open_gaps.ts";
 import { ReplicatedGaps } from "../../../../../lib/router/hosting/stages/replicated_gaps.ts";
@@ -36,9 +35,10 @@ Deno.test("A gap that one router has found is shown and accepted on another", as
   await Promise.all([0, 7].map((at) => finder.keep(stage, at, gapOf("a"))));
   await finder.keep(stage, 7, gapOf("a"));
   assertMatch((await status()).in!.summary, /^2 gaps.*Loss a\. Copy it\./);
-  assertEquals([...numbers([() => [gapMetric(replicated.state)]]).values()], [
-    2,
-  ]);
+  assertEquals(
+    [...numbers([() => [gapMetric(replicated.state)]]).values()],
+    [2],
+  );
 
   const { signal } = new AbortController();
   const waiting = new ReplicatedGaps(replicated).pass(stage, 7, signal);
@@ -63,7 +63,7 @@ Deno.test("A gap that one router has found is shown and accepted on another", as
   );
   await calls.unary(methods.deletePipeline, { pipelineId, force: true });
   assertEquals(
-    replicated.state.checkpoints.under(gapKeysPrefix).map(({ data }) =>
+    replicated.state.checkpoints.under("conveyor/gaps/").map(({ data }) =>
       data.length
     ),
     [0, 0, 0],
