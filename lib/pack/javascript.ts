@@ -3,8 +3,10 @@
  * it leaves out the modules of Workers.
  */
 import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
 import { posix, relative, resolve, sep } from "node:path";
-import ts from "typescript";
+import { arch, platform } from "node:process";
+import * as ts from "typescript/async";
 import manifest from "../../deno.json" with { type: "json" };
 import { checkout, program } from "./package_files.ts";
 
@@ -17,7 +19,7 @@ export const standIns: ReadonlyMap<string, string> = new Map([
 const exported = Object.values(manifest.exports).map(posix.normalize);
 
 /** `deno check` checks the types, so the compiler only writes. */
-const options: ts.CompilerOptions = {
+const options: ts.RawCompilerOptions = {
   ...manifest.compilerOptions,
   target: ts.ScriptTarget.ESNext,
   module: ts.ModuleKind.ESNext,
@@ -30,23 +32,33 @@ const options: ts.CompilerOptions = {
   noCheck: true,
 };
 
+/** Starts the compiler's process. TypeScript cannot find that program in Deno's cache, and its `sync` API fails in Deno. */
+export function startCompiler(): ts.API {
+  const path = createRequire(import.meta.resolve("typescript"))
+    .resolve(`@typescript/typescript-${platform}-${arch}/package.json`);
+  const name = platform === "win32" ? "tsc.exe" : "tsc";
+  return new ts.API({ tsserverPath: resolve(path, "../lib", name) });
+}
+
 /** The `.js` and `.d.ts` files of these modules and of their imports, by path. */
-export function compile(modules: readonly string[]): Map<string, string> {
+export async function compile(
+  modules: readonly string[],
+): Promise<Map<string, string>> {
   const files = new Map([
     ["manifest.js", `export default ${JSON.stringify(manifest)};\n`],
   ]);
   const roots = [...modules, ...standIns.values()].map((path) =>
     resolve(checkout, path)
   );
-  const sources = ts.createProgram(roots, options);
-  const { diagnostics } = sources.emit(undefined, (file, text) => {
+  await using compiler = startCompiler();
+  const sources = await compiler.createProgram(roots, options);
+  const { diagnostics, outputFiles } = await sources.emitToString();
+  if (diagnostics.length > 0) {
+    throw new Error(ts.formatDiagnostics(diagnostics, compiler));
+  }
+  for (const [file, { text }] of outputFiles) {
     const path = relative(checkout, file).replaceAll(sep, "/");
     files.set(path, headOf(path) + relinked(path, text));
-  });
-  if (diagnostics.length > 0) {
-    throw new Error(
-      ts.formatDiagnostics(diagnostics, ts.createCompilerHost(options)),
-    );
   }
   return files;
 }
@@ -63,10 +75,7 @@ function headOf(path: string): string {
 }
 
 /** Points imports and URLs at the compiled files. */
-function relinked(
-  path: string,
-  text: string,
-): string {
+function relinked(path: string, text: string): string {
   const link = (to: string): string =>
     `"./${posix.relative(posix.dirname(path), to).replace(/\.ts$/, ".js")}"`
       .replace("./../", "../");

@@ -33,7 +33,7 @@ async function writeDist(folder: string): Promise<void> {
     (path) => path.endsWith(".ts") ? "modules" : "others",
   );
   progress(`Compiling ${modules.length} modules`);
-  const files = compile([...modules, firstCopyModule]);
+  const files = await compile([...modules, firstCopyModule]);
   shareModules(files);
   await bundleLibrary(files);
   for (const [path, text] of files) {

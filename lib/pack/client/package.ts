@@ -44,7 +44,7 @@ export async function writeClient(folder: string): Promise<void> {
   const write = (path: string, text: string): void =>
     writeFile(resolve(folder, path), text);
   const roots = [clientEntry, firstCopyModule, standIns.get("@std/log")!];
-  const files = compile(roots);
+  const files = await compile(roots);
   shareModules(files);
   const { metafile } = await build({
     ...common,
@@ -61,7 +61,7 @@ export async function writeClient(folder: string): Promise<void> {
     "index.d.ts",
     indexTypes.join("\n"),
   );
-  for (const [path, text] of publicTypes(files, `${entry}.d.ts`)) {
+  for (const [path, text] of await publicTypes(files, `${entry}.d.ts`)) {
     write(`types/${path}`, text);
   }
   write("package.json", JSON.stringify(manifest, null, 2));

@@ -1,42 +1,33 @@
 /** Keeps only the declarations that the exports need. The others name packages that users do not have. */
 import { posix } from "node:path";
-import ts from "typescript";
+import * as ts from "typescript/ast";
+import { startCompiler } from "../javascript.ts";
 
 /** `files` has the compiler's output by path. The result has `entry`, and the needed parts of other `.d.ts` files. */
-export function publicTypes(
+export async function publicTypes(
   files: ReadonlyMap<string, string>,
   entry: string,
-): Map<string, string> {
-  const parsed = new Map<string, ts.SourceFile>();
+): Promise<Map<string, string>> {
+  await using compiler = startCompiler();
+  const parts = new Map<string, Part[]>();
   const kept = new Map<string, Set<string>>();
 
-  function statementsOf(path: string): readonly ts.Statement[] {
-    if (!parsed.has(path)) {
-      parsed.set(
-        path,
-        ts.createSourceFile(
-          path,
-          files.get(path)!,
-          ts.ScriptTarget.Latest,
-          true,
-        ),
-      );
+  /** Without `name`, it keeps all that the file declares. */
+  async function keep(path: string, name?: string): Promise<void> {
+    if (!parts.has(path)) {
+      const file = await compiler.createSourceFile(path, files.get(path)!);
+      parts.set(path, file.sourceFile.statements.flatMap(partsOf));
       kept.set(path, new Set(["export {};"]));
     }
-    return parsed.get(path)!.statements;
-  }
-
-  /** Without `name`, it keeps all that the file declares. */
-  function keep(path: string, name?: string): void {
-    for (const part of statementsOf(path).flatMap(partsOf)) {
+    for (const part of parts.get(path)!) {
       if (name !== undefined && part.name !== name) continue;
       if (kept.get(path)!.has(part.text)) continue;
       kept.get(path)!.add(part.text);
-      for (const use of part.uses()) keep(pathOf(use, path), use.name);
+      for (const use of part.uses()) await keep(pathOf(use, path), use.name);
     }
   }
 
-  keep(entry);
+  await keep(entry);
   return new Map(
     kept.entries().map(([path, texts]) => [path, `${[...texts].join("\n")}\n`]),
   );
@@ -72,9 +63,9 @@ function partsOf(statement: ts.Statement): Part[] {
   }
   const declaration = ts.isVariableStatement(statement)
     ? statement.declarationList.declarations[0]!
-    : statement as ts.DeclarationStatement;
+    : statement;
   return [{
-    name: declaration.name?.getText(),
+    name: ts.getNameOfDeclaration(declaration as ts.Declaration)?.getText(),
     text: statement.getFullText().trim(),
     uses: () => usesOf(statement),
   }];

@@ -19,10 +19,13 @@ function folderReading(pattern: string, options: object = {}): OnceFolder {
   const folder = new OnceFolder();
   Deno.mkdirSync(join(folder.path, "my logs", "deep"), { recursive: true });
   const path = join(folder.path, "my logs", pattern);
-  return folder.pipeline({
-    in: { connector: { file: { path, ...options } } },
-    out: { connector: { file: { path: "out.jsonl" } } },
-  }, { enabled: true });
+  return folder.pipeline(
+    {
+      in: { connector: { file: { path, ...options } } },
+      out: { connector: { file: { path: "out.jsonl" } } },
+    },
+    { enabled: true },
+  );
 }
 
 function arrivedIn(folder: OnceFolder): number[] {

@@ -12,6 +12,7 @@ import { freePort } from "../../fixtures/process/free_ports.ts";
 const arrived =
   '5000 {"card":"*","id":9007199254740993,"price":1.10,"rate":0.12345678901234567890} InvalidArgument\n';
 const { esbuild, typescript } = packageJson.devDependencies;
+const tsc = "bin/tsc --strict --skipDefaultLibCheck --target es2020";
 
 testOrSkip(
   await new Shell(checkout).lacks("npm"),
@@ -61,7 +62,7 @@ testOrSkip(
         assertMatch(text, /# @js-sdsl\/ordered-map .*\s+MIT License/);
       });
       await user.output(
-        `npm install --prefer-offline esbuild@${esbuild} typescript@${typescript}
+        `npm install --prefer-offline esbuild@${esbuild} typescript@${typescript} typescript-6@npm:typescript@6
       cp ${checkout}/tests/fixtures/package/{small_flow.ts,opened_stream.mjs,watch_builtins.mjs} .
       cp small_flow.ts flow.mts; cp small_flow.ts flow.cts`,
       );
@@ -73,13 +74,16 @@ testOrSkip(
               "--module node16 flow.mts flow.cts",
               "--module nodenext --noEmit flow.mts flow.cts",
               "--module esnext --moduleResolution bundler --noEmit small_flow.ts",
-              "--module commonjs --moduleResolution node10 --ignoreDeprecations 6.0 --noEmit small_flow.ts",
             ]
           ) {
             await user.output(
-              `node_modules/.bin/tsc --strict --skipDefaultLibCheck --target es2020 ${flags} >&2`,
+              `node_modules/typescript/${tsc} ${flags} >&2`,
             );
           }
+          // TypeScript 7 has removed this resolution.
+          await user.output(
+            `node_modules/typescript-6/${tsc} --module commonjs --moduleResolution node10 --ignoreDeprecations 6.0 --noEmit small_flow.ts >&2`,
+          );
         },
       );
       await t.step(
@@ -121,10 +125,10 @@ testOrSkip(
         assertEquals(await user.output("deno run -A flow.mts"), arrived);
       });
       for (
-        const [format, file] of [["esm", "../bundle.mjs"], [
-          "cjs",
-          "../bundle.cjs",
-        ]]
+        const [format, file] of [
+          ["esm", "../bundle.mjs"],
+          ["cjs", "../bundle.cjs"],
+        ]
       ) {
         await t.step(`a bundle as ${format} needs no other file`, async () => {
           assertEquals(

@@ -71,8 +71,10 @@ testOrSkip(
           "0 wrong, 0 unchecked",
         );
       });
-      await t.step("a bad cache does not change a run", () =>
-        spoilCache(user, runtimes.node));
+      await t.step(
+        "a bad cache does not change a run",
+        () => spoilCache(user, runtimes.node),
+      );
       await t.step("a program compiles with its types", async () => {
         await user.output(
           `cp ${checkout}/tests/fixtures/services/packaged_flow.ts .
@@ -82,8 +84,7 @@ testOrSkip(
       for (const [name, runtime] of Object.entries(runtimes)) {
         await t.step(
           `records flow under ${name}`,
-          () =>
-            flow(user, name, runtime),
+          () => flow(user, name, runtime),
         );
       }
       await t.step(
@@ -95,10 +96,14 @@ testOrSkip(
         ignore: Deno.args.includes("git"),
         fn: () => useBoth(user, Object.values(runtimes)),
       });
-      await t.step("a router hosts connectors and functions", () =>
-        host(user, runtimes.node));
-      await t.step("programs run and apply the short form", () =>
-        useLibrary(user, runtimes.node));
+      await t.step(
+        "a router hosts connectors and functions",
+        () => host(user, runtimes.node),
+      );
+      await t.step(
+        "programs run and apply the short form",
+        () => useLibrary(user, runtimes.node),
+      );
       await t.step("a router serves its dashboard", async () => {
         await using router = await serve(user, runtimes.node);
         const address = (await user.output("echo $CONVEYOR_HTTP_ADDR")).trim();
@@ -205,8 +210,8 @@ async function useBundle(user: Shell): Promise<void> {
       }
     }
     for (const name of ${
-    JSON.stringify([...moves.keys()])
-  }) await import(lib + "/connectors/" + name + "/cutover/move.js");
+      JSON.stringify([...moves.keys()])
+    }) await import(lib + "/connectors/" + name + "/cutover/move.js");
     const { validatorOf } = await import(lib + "/connectors/shared/formats/json_schema/validator.js");
     try { validatorOf() } catch (error) { console.log(error.stack) }
 END

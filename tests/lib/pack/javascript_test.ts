@@ -1,8 +1,15 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { compile } from "../../../lib/pack/javascript.ts";
 
-Deno.test("compile() links to compiled files only", () => {
-  const files = compile(["lib/pipelines/files/files.ts", "lib/base/log.ts"]);
+Deno.test("compile() links to compiled files only", {
+  // TypeScript closes the input of its process, but does not wait for the exit.
+  sanitizeOps: false,
+  sanitizeResources: false,
+}, async () => {
+  const files = await compile([
+    "lib/pipelines/files/files.ts",
+    "lib/base/log.ts",
+  ]);
   assertStringIncludes(
     files.get("lib/pipelines/files/files.d.ts")!,
     "readText(path: string)",
