@@ -3,8 +3,8 @@
 const packages = {
   h2spec: "github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible",
   h2specd: "github.com/summerwind/h2spec/cmd/h2specd@v2.2.1+incompatible",
-  client: "google.golang.org/grpc/interop/client@v1.81.0",
-  server: "google.golang.org/grpc/interop/server@v1.81.0",
+  client: "google.golang.org/grpc/interop/client@v1.86.0",
+  server: "google.golang.org/grpc/interop/server@v1.86.0",
 } as const;
 
 /** A program that Go builds. */
@@ -24,18 +24,17 @@ export function isInstalled(name: string): boolean {
   }).outputSync().success;
 }
 
-/** Builds the missing programs in `folder`. */
+/** Builds the programs that `folder` lacks, or has in another version. */
 export async function makeGoTools(folder: string): Promise<void> {
   for (const [name, source] of Object.entries(packages)) {
-    try {
-      await Deno.stat(`${folder}/${name}`);
-    } catch {
-      const { success, text } = await runTool("go", ["install", source], {
-        timeoutMs: 30 * 60_000,
-        env: { GOBIN: folder },
-      });
-      if (!success) throw new Error(`Cannot make ${name}: ${text}`);
-    }
+    const stamp = `${folder}/${name}.source`;
+    if (await Deno.readTextFile(stamp).catch(() => "") === source) continue;
+    const { success, text } = await runTool("go", ["install", source], {
+      timeoutMs: 30 * 60_000,
+      env: { GOBIN: folder },
+    });
+    if (!success) throw new Error(`Cannot make ${name}: ${text}`);
+    await Deno.writeTextFile(stamp, source);
   }
 }
 

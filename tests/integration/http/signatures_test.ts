@@ -101,10 +101,10 @@ Deno.test("http source takes what the vendors sign with either key, and gives a 
         "idempotency-key": `not signed ${age}`,
       });
     const accepted = scheme === "slack" ? "200 " : '200 {"accepted":1}';
-    assertEquals([await post(secret), await post(second, 9)], [
-      accepted,
-      accepted,
-    ]);
+    assertEquals(
+      [await post(secret), await post(second, 9)],
+      [accepted, accepted],
+    );
     assertMatch(await post(wrong), /^401 .*missing or wrong/);
     assertMatch(await post(secret, 0, event.trim()), /^401 .*missing or wrong/);
     assertMatch(await post(secret, 301), /^401 .* s old/);
@@ -254,7 +254,7 @@ Deno.test("http sink signs so that Slack's library takes the request", {
 }, async () => {
   const [headers] = await attempts({ scheme: "slack", secret });
   const program = `
-    import { isValidSlackRequest } from "npm:@slack/bolt@5.2.0";
+    import { isValidSlackRequest } from "npm:@slack/bolt@5.2.1";
     const { headers, body, keys } = JSON.parse(Deno.args[0]);
     console.log(keys.map((signingSecret) =>
       isValidSlackRequest({ signingSecret, body, headers })).join());`;
