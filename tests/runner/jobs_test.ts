@@ -5,6 +5,7 @@ import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
 import { jobOfFeature } from "./features.ts";
 import { type Job, parseJobs, readJobs } from "./job_list.ts";
+import { queueSeconds } from "./lanes.ts";
 import { neededServers } from "./needed_servers.ts";
 import { gateOf, jobsOf } from "./selection.ts";
 import {
@@ -96,6 +97,26 @@ Deno.test("each job of the gate and of the tier all is in exactly one part of th
     namesOf(jobs.filter(({ tier }) => tier === "gate" || tier === "all"))
       .sort(),
   );
+});
+
+Deno.test("the manual's times of the gate and of the run of all are within 10 % of the list", () => {
+  const page = "docs/contributors/contributing.md";
+  const text = Deno.readTextFileSync(page).replaceAll("\n", " ");
+  const lanesOfTwoCores = 3;
+  const all = jobsOf({ run: "all", part: 1, partCount: 1 }, jobs);
+  for (
+    const [words, run] of [
+      ["and the gate", gateOf(jobs)],
+      ["the tier `all`, in about", all],
+    ] as const
+  ) {
+    const listed = Math.round(queueSeconds(run, lanesOfTwoCores) / 60);
+    const stated = Number(text.match(`${words} (\\d+) minutes`)?.[1]);
+    assert(
+      Math.abs(stated - listed) <= listed / 10,
+      `${page} must say "${words} ${listed} minutes"`,
+    );
+  }
 });
 
 Deno.test("a wrong line of the list is refused with its number", () => {
