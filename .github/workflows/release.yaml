@@ -1,4 +1,4 @@
-# A tag such as v0.3.0 makes a release. Nothing is uploaded until all tests and trials have passed.
+# A tag such as v0.4.0 makes a release. Nothing is uploaded until all tests and trials have passed.
 # npm comes first, because its upload may need a person. GitHub's release comes last, so it exists only if
 # all parts do.
 name: release

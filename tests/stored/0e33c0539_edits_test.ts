@@ -1,6 +1,6 @@
 /**
  * Goal: a stored pipeline that would give wrong results waits, and goes on after the edit that its problem names,
- * with its cursor and its keys. Method: release 0e33c0539 stores it, and the last release and this version follow.
+ * with its cursor and its keys. Method: release 0e33c0539 stores it, and edf80b90a and this version follow.
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
@@ -14,7 +14,6 @@ import {
   linesOf,
 } from "../fixtures/releases/pipelines.ts";
 import {
-  lastRelease,
   packageOf,
   releaseMissing,
   withVersions,
@@ -119,10 +118,10 @@ testOrSkip(
         }
       }
 
-      await t.step("outdated lists them at the last release", async () => {
+      await t.step("outdated lists them at a router of edf80b90a", async () => {
         await using last = await HostedRouter.start({
           cwd: folder,
-          package: await packageOf(lastRelease),
+          package: await packageOf("edf80b90a"),
         });
         const { code, stdout, stderr } = await conveyor(
           present,
@@ -189,11 +188,13 @@ testOrSkip(
         );
         await untilEqual(router, values("prices", "gross"), ["19.905", 34.9]);
         await untilEqual(router, values("late", "n"), [1, 2]);
-        await untilEqual(router, () =>
-          post(keptPort, "application/json", event(3)), 200);
+        await untilEqual(
+          router,
+          () => post(keptPort, "application/json", event(3)),
+          200,
+        );
         assertEquals(values("kept", "n")(), [3]);
-        const csv = () =>
-          post(hookPort, "text/csv", "price\n2\n");
+        const csv = () => post(hookPort, "text/csv", "price\n2\n");
         await untilEqual(router, csv, 200);
         assertEquals(values("hook", "gross")(), [6, 7]);
         await untilEqual(router, kinds, []);

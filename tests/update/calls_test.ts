@@ -54,7 +54,7 @@ const goodBytes = texts.map((text) => new TextEncoder().encode(text));
 const anyBytes = [...goodBytes, Uint8Array.of(0xe9), Uint8Array.of(0, 0xff)];
 
 async function loadRelease(): Promise<Version> {
-  const folder = `${await packageOf(lastRelease)}lib/records/flow`;
+  const folder = `${await packageOf(lastRelease)}lib/core/flow`;
   const modules = await Promise.all([
     "calls/lane_batch",
     "calls/lookup_cache",
@@ -138,11 +138,11 @@ class Draw {
       payload: this.of(anyBytes),
       metadata: { a: this.of(texts), [this.of(["б", "key"])]: this.of(texts) },
     };
-    const parts = this.of([[this.#id(), content], [content, this.#id()], [
-      this.#id(),
-      content,
-      this.#id(),
-    ]]);
+    const parts = this.of([
+      [this.#id(), content],
+      [content, this.#id()],
+      [this.#id(), content, this.#id()],
+    ]);
     out.uint32(0x12).fork();
     for (const part of parts) out.raw(recordMessage.encode(part));
     out.ldelim();
@@ -231,9 +231,11 @@ for (const play of [lookups, writes]) {
       const released = await loadRelease();
       assert(released.SinkCall !== SinkCall);
       for (const seed of testSeeds(60)) {
-        assertEquals([...play(present, new Draw(seed))], [
-          ...play(released, new Draw(seed)),
-        ], `SEED=${seed}`);
+        assertEquals(
+          [...play(present, new Draw(seed))],
+          [...play(released, new Draw(seed))],
+          `SEED=${seed}`,
+        );
       }
     },
   );

@@ -24,8 +24,8 @@ const missing = await releaseMissing(lastRelease);
 async function released(): Promise<typeof current> {
   const folder = await packageOf(lastRelease);
   return {
-    ...await import(`${folder}lib/records/pipeline/expression.ts`),
-    ...await import(`${folder}lib/records/pipeline/record_reader.ts`),
+    ...await import(`${folder}lib/core/topology/expressions/expression.ts`),
+    ...await import(`${folder}lib/core/topology/record_reader.ts`),
     ...await import(`${folder}proto/record_view.ts`),
   };
 }
@@ -56,10 +56,11 @@ function outcomes(
     return results.map((result, at) => ({
       source: sources[at]!,
       record,
-      outcome: (result.kind === "refused"
-        ? `refused: ${result.reason}`
-        : outcomeOf(result.expression, reader.expressionRecord, version))
-        .replaceAll("google.protobuf.", ""),
+      outcome:
+        (result.kind === "refused"
+          ? `refused: ${result.reason}`
+          : outcomeOf(result.expression, reader.expressionRecord, version))
+          .replaceAll("google.protobuf.", ""),
     }));
   }).flat();
 }

@@ -14,7 +14,7 @@ import { onLoopback } from "../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 
 /** The newest release below the floor. */
-const belowFloor = "0e33c0539";
+const belowFloor = "edf80b90a";
 const steps = "its version is too old to run beside the other routers. " +
   "Stop all routers that have this old version, and start the new version on their data directories";
 

@@ -38,7 +38,7 @@ const released = async (path: string) =>
 await testSettingLevels();
 
 testOrSkip(missing, "the way back leads to the last release", async () => {
-  const levels = await released("lib/metadata/state/command_levels.ts");
+  const levels = await released("lib/core/cluster/state/command_levels.ts");
   assertEquals(previousRelease, {
     commit: lastRelease,
     level: levels.commandLevel,
@@ -64,16 +64,17 @@ testOrSkip(
   missing,
   "released commands keep their levels, and new ones have a higher level",
   async () => {
-    const levels = await released("lib/metadata/state/command_levels.ts");
+    const levels = await released("lib/core/cluster/state/command_levels.ts");
     const known = partsOf(
       (await released("proto/proto_files.ts")).parseContract(),
     );
     const parts = partsOf(parseContract());
     for (const [part, form] of known) {
-      assertEquals([parts.get(part), levelOf(part)], [
-        form,
-        levels.levelOf(part),
-      ], part);
+      assertEquals(
+        [parts.get(part), levelOf(part)],
+        [form, levels.levelOf(part)],
+        part,
+      );
     }
     for (const part of parts.keys().filter((part) => !known.has(part))) {
       const kind = part.split(".")[0] as CommandPart;
@@ -123,7 +124,7 @@ testOrSkip(
     const { randomCommand } = await released(
       "tests/fixtures/state/random_commands.ts",
     );
-    const old: State = new (await released("lib/metadata/state/state.ts"))
+    const old: State = new (await released("lib/core/cluster/state/state.ts"))
       .State();
     const own = new State(), random = seededRandom(level);
     for (let n = 1; n <= 5_000; n++) {

@@ -52,7 +52,7 @@ testOrSkip(
   async () => {
     const folder = pathToFileURL(await packageOf(lastRelease));
     const released: typeof current = {
-      ...await import(`${folder}lib/records/flow/record_buffer.ts`),
+      ...await import(`${folder}lib/core/flow/record_buffer.ts`),
       ...await import(`${folder}proto/record_view.ts`),
     };
     for (const seed of testSeeds(20)) {

@@ -100,7 +100,9 @@ export async function testSettingLevels(): Promise<void> {
     `a setting has a level above ${level} exactly if the last release does not accept it`,
     async () => {
       const root = await packageOf(lastRelease);
-      const released = await import(`${root}lib/builtin/connector_options.ts`);
+      const released = await import(
+        `${root}lib/connectors/connector_options.ts`
+      );
       const wrong = samples().flatMap((each) => {
         const own = levelOf(each);
         const isRight = accepts(released.readOptions, each)
@@ -125,7 +127,7 @@ export async function testSettingLevels(): Promise<void> {
         [...fieldsOf(parseContract()).difference(known)]
           .filter((field) =>
             levelOfStage(laterFields[field] ?? {}, laterOfPipeline[field]) <=
-              level
+            level
           ),
         [],
         `Give each new field level ${

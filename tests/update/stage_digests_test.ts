@@ -17,11 +17,11 @@ import { linePlan } from "../fixtures/state/stored_plans.ts";
 
 const code = "export default (r) => r";
 const hosts = ["127.0.0.1:8080"];
-const functions = [{ code }, { code, hosts }, {
-  code,
-  hosts,
-  secrets: { key: "${env:KEY}" },
-}];
+const functions = [
+  { code },
+  { code, hosts },
+  { code, hosts, secrets: { key: "${env:KEY}" } },
+];
 const file = (options) => ({ connector: { file: options } });
 const out = file({ path: "out.jsonl" });
 const table = {
@@ -39,9 +39,9 @@ testOrSkip(
     const root = await packageOf(lastRelease);
     const load = (path) => import(pathToFileURL(`${root}/${path}`).href);
     const old = {
-      ...await load("lib/plan/plan.ts"),
-      ...await load("lib/plan/hosted_stages.ts"),
-      ...await load("lib/hosting/placement/stage_digest.ts"),
+      ...await load("lib/pipelines/plan/plan.ts"),
+      ...await load("lib/pipelines/plan/hosted_stages.ts"),
+      ...await load("lib/router/hosting/placement/stage_digest.ts"),
     };
     const assertSame = (config) => {
       const plan = new Plan(config), stages = hostedStages(plan);

@@ -50,8 +50,9 @@ const checksOf: Record<
   "dbc4ea43": totalChecks,
   "39ed5f10": readerChecks,
   "0e33c0539": readerChecks,
-  // This release refuses two readers with one target unless they state `own_keys`.
+  // These releases refuse two readers with one target unless they state `own_keys`.
   "edf80b90a": (update) => readerChecks(update, { own_keys: true }),
+  "bbfb0e626": (update) => readerChecks(update, { own_keys: true }),
 };
 
 /** The numbers that are sent at a time. */
@@ -274,8 +275,8 @@ async function verify(): Promise<void> {
     const found = await sql`
       select note, rows, count(*)::int as numbers, max(n) as last
       from (select n, note, count(*)::int as rows from ${
-      sql(table)
-    } group by n, note) as counts
+        sql(table)
+      } group by n, note) as counts
       group by note, rows`;
     assertEquals(
       [...found],

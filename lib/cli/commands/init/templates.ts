@@ -17,7 +17,7 @@ export const templates: readonly Template[] = [
   {
     "name": "services",
     "title": "Start a system of services",
-    "steps": "npm install ../conveyor/conveyor-client-0.3.0.tgz\nnpm test\nconveyor dev",
+    "steps": "npm install ../conveyor/conveyor-client-0.4.0.tgz\nnpm test\nconveyor dev",
     "files": {
       "Procfile": "catalog: node catalog.ts\nprice: node price.ts\nmail: node mail.ts\nproducer: node producer.ts\n",
       "catalog.ts": "import { type FunctionRecord, serveLookup } from \"@conveyor/client\";\nimport { registered } from \"./settings.ts\";\n\nconst prices = new Map([[\"tea\", 450], [\"mug\", 1200]]);\n\n/** A lookup adds what it finds to the record's metadata. */\nexport function find(record: FunctionRecord) {\n  const cents = prices.get(record.json.item);\n  return cents === undefined ? null : { unit_cents: `${cents}` };\n}\n\nexport const serve = () => serveLookup(find, registered(\"catalog\"));\nif (import.meta.main) await serve();\n",

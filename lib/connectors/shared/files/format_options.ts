@@ -25,7 +25,6 @@ import {
   integer,
   list,
   optional,
-  since,
   text,
   type ValuesOf,
 } from "../contract/option.ts";
@@ -79,13 +78,10 @@ export const readFields = {
       unset: "the header",
     },
   ),
-  trust_header: since(
-    13,
-    optional(
-      flag,
-      "The header may look like data, as `city,0` does.",
-      { unset: "`false`" },
-    ),
+  trust_header: optional(
+    flag,
+    "The header may look like data, as `city,0` does.",
+    { unset: "`false`" },
   ),
   short_rows: optional(
     flag,

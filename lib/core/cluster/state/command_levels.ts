@@ -54,10 +54,10 @@ export interface Release {
 }
 
 /** A cluster can go back to this release until its log has an entry of a higher level. */
-export const previousRelease: Release = { commit: "edf80b90a", level: 12 };
+export const previousRelease: Release = { commit: "bbfb0e626", level: 13 };
 
 /** The number by which users know `previousRelease`. */
-export const previousVersion = "0.2.0";
+export const previousVersion = "0.3.0";
 
 /** The floor: each member has at least this level, and each new entry is written at it or above. */
 export const oldestLevel: number = previousRelease.level;

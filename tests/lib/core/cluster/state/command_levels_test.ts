@@ -52,7 +52,7 @@ Deno.test("levelsOf() is 0 for a command without a row", () => {
   assertEquals(levelsOf(leave), { full: 0, least: 0 });
   assertEquals(levelsOf(join), { full: 0, least: 0 });
   assertEquals(decodeCommand(encodeCommand(join), 0), join);
-  assertEquals([oldestLevel, commandLevel], [12, 13]);
+  assertEquals([oldestLevel, commandLevel], [13, 13]);
 });
 
 Deno.test("levelsOf() needs the level of a pipeline to create, update and restore it", () => {

@@ -22,7 +22,7 @@ Deno.test("wayBack() names a pipeline with a setting that the release lacks", as
   });
   assertEquals(
     wayBackText(wayBack(replicated)),
-    "Version 0.2.0 can run this cluster too",
+    "Version 0.3.0 can run this cluster too",
   );
   assertEquals(
     wayBackText(wayBack(replicated, { commit: "abc", level: oldestLevel - 1 })),

@@ -1,6 +1,6 @@
 /**
- * Goal: the changelog's steps bring the registered services of the last release to TLS, and lose no record. Method:
- * each machine is a network namespace, a producer pushes all the time, and all packets are recorded.
+ * Goal: the upgrade's steps bring the access folders and registered services of release edf80b90a to TLS, and lose no
+ * record. Method: each machine is a network namespace, a producer pushes all the time, and all packets are recorded.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { root } from "../fixtures/manual/manual_blocks.ts";
@@ -42,8 +42,8 @@ const oldOptions = `address: "0.0.0.0:50051",
     connect: { bearerToken: Deno.readTextFileSync("token").trim(), tls: { caFile: "ca.pem" } },`;
 
 function waiver(): Record<string, string> {
-  const [, name, value] = /Give each router and sidecar `(\w+)=(\w+)`/
-    .exec(Deno.readTextFileSync(`${root}CHANGELOG.md`))!;
+  const [, name, value] = /routers and sidecars with\s`(\w+)=(\w+)`/
+    .exec(Deno.readTextFileSync(`${root}docs/tasks/upgrade.md`))!;
   return { [name!]: value! };
 }
 
@@ -64,7 +64,7 @@ async function releasedRun(source: string): Promise<string> {
 testOrSkip(
   machinesMissing ?? python.missing ?? oldDenoMissing ??
     await releaseMissing(release),
-  "the changelog's steps bring services to TLS under load",
+  "the upgrade's steps bring services to TLS under load",
   async () => {
     const source = await packageOf(release);
     const oldRun = await releasedRun(source);
@@ -107,7 +107,7 @@ testOrSkip(
     await start(pod, old);
     const mailProgram = await mailSink(), wetProgram = await wetTransform();
     kit.write("mail.js", mailProgram.replace("register: {", oldOptions));
-    const oldMail = await startQuiet(kit, `${oldRun} mail.js`);
+    const oldMail = await startQuiet(kit, `${denoRun} mail.js`);
     await installPython(snake);
     snake.write(
       "wet.py",
@@ -121,14 +121,12 @@ testOrSkip(
     await load.moves();
     assert(packets().includes("salary"));
 
-    const restartAll = async (variables = {}) => {
-      for (const machine of [...hosts, pod]) {
-        await jobs.get(machine)!.end("SIGTERM");
-        await start(machine, "conveyor", variables);
-        await load.moves();
-      }
-    };
-    await restartAll(waiver());
+    for (const machine of [pod, ...hosts]) {
+      await jobs.get(machine)!.end("SIGTERM");
+    }
+    await Promise.all(hosts.map((host) => start(host, "conveyor", waiver())));
+    await start(pod, "conveyor", waiver());
+    await load.moves();
     assertMatch(await own.output("conveyor services", env), / no$/m);
 
     await own.output("conveyor access renew");
@@ -154,7 +152,11 @@ testOrSkip(
       services,
     );
     const before = packets().length;
-    await restartAll();
+    for (const machine of [...hosts, pod]) {
+      await jobs.get(machine)!.end("SIGTERM");
+      await start(machine, "conveyor");
+      await load.moves();
+    }
     await load.finish(() => oldMail.output() + mail.output());
     await load.finish(store.output);
     const seen = packets().slice(before);
