@@ -135,19 +135,13 @@ Deno.test("the changelog begins with this version, and each other entry has its 
   );
 });
 
-Deno.test("the changelog's newest entry lists each section, and first those with a step before the update", () => {
-  const [head, ...sections] = readSource("CHANGELOG.md").split(/^## /m)[1]!
-    .split(/^### /m);
-  const early = /^\|.*?\n\n/ms.exec(head!)?.[0] ?? "";
-  for (const section of sections) {
-    const anchor = `#${anchorOf(section.split("\n")[0]!)}`;
-    if (["#what-is-new", "#the-upgrade"].includes(anchor)) continue;
-    const isEarly = /before\s+the\s+up(date|grade)/i.test(section);
-    assert(
-      linksIn(isEarly ? early : head!).includes(anchor),
-      `name ${anchor} in ${isEarly ? "the first" : "a"} table of the entry`,
-    );
-  }
+Deno.test("the changelog's newest entry has only the sections Breaks, New and Fixed, in this order", () => {
+  const entry = readSource("CHANGELOG.md").split(/^## /m)[1]!;
+  const sections: string[] = entry.match(/(?<=^### ).+/gm) ?? [];
+  assertEquals(
+    sections,
+    ["Breaks", "New", "Fixed"].filter((name) => sections.includes(name)),
+  );
 });
 
 Deno.test("no page numbers the releases, or speaks of earlier ones", () => {

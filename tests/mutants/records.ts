@@ -864,7 +864,7 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "resets: a snapshot lacks a restore that another version has served",
-  job: "update/restore",
+  job: "stored/edf80b90a_restore",
   edits: [{
     file: "lib/router/running_router.ts",
     from: "started.add(noteRestores(node.replicated));",

@@ -55,8 +55,6 @@ testOrSkip(
       const present = { ...versions.present, deno: onLoopback };
       await using cluster = await RouterCluster.start(3, released);
       const { folder, nodes: [one, two, three] } = cluster;
-      // Otherwise an old router's request to join is refused earlier, for lack of the owner's token.
-      const open = ["--tokens", "disabled"];
       const arrived = () => linesOf(`${folder}/a.jsonl`);
       await cluster.apply(reader("a", folder));
       await push(one, "events", 1, { n: 1 });
@@ -64,7 +62,7 @@ testOrSkip(
       await t.step("one new router stops no old one", async () => {
         assertEquals(await one.stop(), 0);
         assertStringIncludes(
-          await one.start(present, open).line("too old"),
+          await one.start(present).line("too old"),
           steps,
         );
         for (const { process } of [two, three]) {
@@ -78,7 +76,7 @@ testOrSkip(
 
       await t.step("a new majority stops the last old router", async () => {
         assertEquals(await two.stop(), 0);
-        two.start(present, open);
+        two.start(present);
         await Promise.all([one.ready(), two.ready()]);
         assert(await three.process.ended() !== 0);
         assertStringIncludes(three.process.lines.at(-1), steps);

@@ -67,15 +67,18 @@ export class NumberSink {
   refusesAbove = Infinity;
 
   async serve(stack: AsyncDisposableStack): Promise<string> {
-    const service = await serveSink({
-      capacity: () => ({ exactlyOnce: true }),
-      write: ({ id, json }) => {
-        if (json > this.refusesAbove && json % roundNumbers === 0) {
-          throw new ConveyorError(Code.InvalidArgument, `${json} is refused`);
-        }
-        this.#numbersByKey.getOrInsert(`${id!.idempotencyKey}`, json);
+    const service = await serveSink(
+      {
+        capacity: () => ({ exactlyOnce: true }),
+        write: ({ id, json }) => {
+          if (json > this.refusesAbove && json % roundNumbers === 0) {
+            throw new ConveyorError(Code.InvalidArgument, `${json} is refused`);
+          }
+          this.#numbersByKey.getOrInsert(`${id!.idempotencyKey}`, json);
+        },
       },
-    }, { address: "127.0.0.1:0", signals: false });
+      { address: "127.0.0.1:0", signals: false },
+    );
     return stack.use(service).url;
   }
 

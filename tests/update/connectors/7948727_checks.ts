@@ -32,10 +32,15 @@ export async function transactionChecks(update: Update): Promise<UpdateChecks> {
         tables: ["rounds", "parts", "steps"],
         existing_rows: true,
       };
-      await applyLine("kin", [{ connector: { mysql: read } }, {
-        connector: { postgres: { url, mirror: true, table: "kin.{{table}}" } },
-        batch: { max_records: 16 },
-      }]);
+      await applyLine("kin", [
+        { connector: { mysql: read } },
+        {
+          connector: {
+            postgres: { url, mirror: true, table: "kin.{{table}}" },
+          },
+          batch: { max_records: 16 },
+        },
+      ]);
     },
 
     /** Each transaction replaces the only round, and so its 20 parts. */

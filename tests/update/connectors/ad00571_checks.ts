@@ -43,9 +43,10 @@ export async function mirrorChecks(
       for (const [name, from] of Object.entries(sources)) {
         const read = { url: from, tables: ["numbers"], existing_rows: true };
         const copy = { url, mirror: true, table: `of_${name}.{{table}}` };
-        await applyLine(`${name}-mirror`, [{ connector: { [name]: read } }, {
-          connector: { postgres: copy },
-        }]);
+        await applyLine(`${name}-mirror`, [
+          { connector: { [name]: read } },
+          { connector: { postgres: copy } },
+        ]);
       }
       await sql`create table queried (like numbers including all)`;
       const query = {

@@ -56,12 +56,14 @@ export function typeChecks(update: Update): UpdateChecks {
           },
         },
       ]);
-      await applyLine("lake", [{ connector: { postgres: source } }, {
-        function: "export default (r) => ({ json: r.json.after });",
-      }, {
-        connector: { file: { folder: `${folder}/lake`, format: "parquet" } },
-        batch: { max_records: 5_000, max_bytes: 8_000_000, linger: "500ms" },
-      }]);
+      await applyLine("lake", [
+        { connector: { postgres: source } },
+        { function: "export default (r) => ({ json: r.json.after });" },
+        {
+          connector: { file: { folder: `${folder}/lake`, format: "parquet" } },
+          batch: { max_records: 5_000, max_bytes: 8_000_000, linger: "500ms" },
+        },
+      ]);
       await applyUnique(update);
       // A change before its slot exists would not reach the lake.
       await until(async () =>

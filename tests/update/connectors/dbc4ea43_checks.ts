@@ -22,10 +22,10 @@ export async function totalChecks(update: Update): Promise<UpdateChecks> {
     create: true,
     aggregate: { ...aggregate, id: "idempotency_key" },
   };
-  await applyLine("totals", [{ source: "totals" }, {
-    connector: { postgres },
-    on_error: "block",
-  }]);
+  await applyLine("totals", [
+    { source: "totals" },
+    { connector: { postgres }, on_error: "block" },
+  ]);
   const orders: ReturnType<typeof order>[] = [];
 
   return {

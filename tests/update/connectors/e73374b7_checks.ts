@@ -17,9 +17,10 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
   const { routers, database: { sql, url }, applyLine } = update;
   await sql`create table unary_events (n int primary key, note text)`;
   const postgres = { url, table: "unary_events", on_conflict: "nothing" };
-  await applyLine("unary", [{ source: "numbers" }, {
-    connector: { postgres },
-  }]);
+  await applyLine("unary", [
+    { source: "numbers" },
+    { connector: { postgres } },
+  ]);
   const pushed: number[] = [];
   const leavesOut = leavingOut.includes(update.release);
 

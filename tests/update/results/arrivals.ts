@@ -105,10 +105,10 @@ export async function postgresTables(sql: postgres.Sql): Promise<Readings> {
   for (const { name, types } of tables) {
     const rows = await sql.unsafe(`select t::text from ${name} t order by 1`)
       .values();
-    found.push([`postgres ${name} types`, types], [
-      `postgres ${name}`,
-      rows.join("\n"),
-    ]);
+    found.push(
+      [`postgres ${name} types`, types],
+      [`postgres ${name}`, rows.join("\n")],
+    );
     const rules = await sql`
       select concat_ws(' ', attname, case when attnotnull then 'not null' end, pg_get_expr(adbin, adrelid))
       from pg_attribute left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)

@@ -20,10 +20,10 @@ function load(source: string, ...sinks: string[]): string {
 stages:
   - { id: read, connector: { ${source} } }
 ${
-    sinks.map((sink, n) => `  - { id: out${n}, connector: { ${sink} } }`).join(
-      "\n",
-    )
-  }
+  sinks.map((sink, n) => `  - { id: out${n}, connector: { ${sink} } }`).join(
+    "\n",
+  )
+}
 edges: [${sinks.map((_, n) => `read -> out${n}`).join(", ")}]`;
 }
 
@@ -109,10 +109,13 @@ export const cases: readonly Case[] = [{
     "in/year=2026/b.tsv": 'n\tn\t\n"1"\t2\t\n',
     "in/year=2026/_SUCCESS": "",
     "in/year=2027/c.xlsx": workbookOf({
-      Stock: rowsXml(["Stock"], [], ["item", "n"], ["bolt", 0.1], [
-        "nut",
-        null,
-      ]),
+      Stock: rowsXml(
+        ["Stock"],
+        [],
+        ["item", "n"],
+        ["bolt", 0.1],
+        ["nut", null],
+      ),
     }),
     "in/year=2027/d.zip": zipOf({ "d.csv": "n\n4\n", "__MACOSX/._d": "x" }),
     "p.yaml": load(file("in/"), "file: { folder: out/all }"),

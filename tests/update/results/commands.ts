@@ -3,14 +3,10 @@
  * folder of a version. Each line of the input is a folder and words, as JSON. The output of a command ends with NUL,
  * its exit code and a line end. This file imports nothing of ours, so it runs with the libraries of that version.
  */
-import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import process from "node:process";
 
-const root = Deno.args[0]!;
-const code = ["lib/cli", "lib/command", "clients/ctl"]
-  .map((folder) => root + folder)
-  .find((folder) => existsSync(`${folder}/run_ctl.ts`));
+const code = `${Deno.args[0]}lib/cli`;
 const { runCtl } = await import(`${code}/run_ctl.ts`);
 const { commands } = await import(`${code}/commands.ts`);
 for await (const line of createInterface(process.stdin)) {

@@ -1,13 +1,12 @@
 /**
  * Goal: a buffer delivers a resend after a restore that is only in the log, also once the log is shortened.
- * Method: the last release serves the restore. That leaves the same log as a router that dies at the restore's end.
+ * Method: release edf80b90a serves the restore. That leaves the same log as a router that dies at the restore's end.
  */
 import { assertEquals } from "@std/assert";
 import { CheckpointClient, SourceClient } from "@conveyor/grpc";
 import { RouterServer } from "../../lib/router/router_server.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
-  lastRelease,
   releaseMissing,
   withVersions,
 } from "../fixtures/releases/released_source.ts";
@@ -36,10 +35,10 @@ async function withRouter(
 }
 
 testOrSkip(
-  await releaseMissing(lastRelease),
-  "a buffer delivers a resend after a restore by the last release, and a later snapshot",
+  await releaseMissing("edf80b90a"),
+  "a buffer delivers a resend after a restore by release edf80b90a, and a later snapshot",
   () =>
-    withVersions(lastRelease, async ({ folder, released }) => {
+    withVersions("edf80b90a", async ({ folder, released }) => {
       await using old = await HostedRouter.start(released);
       await using shop = await TwoSinks.start(old, "shop");
       const buffer = { disk: { keep: "1h" } };
