@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "8c185b21956313c0aecae086eda7464b76f6624e9a6a9b0092b183ff1959b029";
+  "1387bcd9dd9f6b8dfa9bc055e6cf1787e53d450968a6f330f4c6f8da6f838e60";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

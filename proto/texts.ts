@@ -2421,7 +2421,7 @@ export const protoLines: Record<string, string[]> = {
   "  repeated KnownKey known = 1;",
   "  // The positions of the keys that it has in flight. The caller asks again later.",
   "  repeated uint32 busy = 2;",
-  "  // True if it remembers the keys in `arrived`. Otherwise the caller must make it fetch all keys.",
+  "  // True if the request has `arrived`.",
   "  optional bool has_arrived_keys = 3;",
   "}",
   "",

@@ -1,6 +1,6 @@
 /**
  * Saves the number of each restore that this router applies, because no snapshot has it otherwise. Every router does
- * so: the router that serves a restore can die at its end, or have a version that saves no number.
+ * so: the router that serves a restore can die at its end, and a stored log can lack the number.
  */
 import { pause } from "../base/pause.ts";
 import type { ReplicatedState } from "../core/cluster/consensus/replicated_state.ts";

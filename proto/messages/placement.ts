@@ -297,10 +297,7 @@ export interface ClaimKeysResponse {
    * later.
    */
   busy: number[];
-  /**
-   * True if it remembers the keys in `arrived`. Otherwise the caller must make
-   * it fetch all keys.
-   */
+  /** True if the request has `arrived`. */
   hasArrivedKeys?: boolean | undefined;
 }
 

@@ -209,13 +209,6 @@ export const dashboardMutants: readonly Mutant[] = [
     "hasSettled",
   ),
   mutant(
-    "a process of the last release counts as one that settles nothing",
-    "lib/router/status/pipeline_progress",
-    "lib/router/status/pipeline_progress.ts",
-    "hasSettled !== undefined",
-    "hasSettled !== null",
-  ),
-  mutant(
     "a service that refuses each record is healthy",
     "lib/router/dashboard/true_states",
     "lib/core/flow/stages/record_retries.ts",

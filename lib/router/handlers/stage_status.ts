@@ -93,6 +93,7 @@ function countsOf(stage: StageReport, nowMs: number): StageCounts {
     latencies: [...latency.counts],
     sent: Object.fromEntries(sent ?? []),
     ...replayed > 0 && { replayed },
+    // A router of the last release shows no state if this field is absent.
     hasSettled: nowMs - settledMs <= rateWindowMs,
     ...failing && { failing: failing.map((it) => replicaOf(it, nowMs)) },
   };

@@ -28,16 +28,6 @@ export function bufferedSources(
   return config?.buffer ? sourceIdsOf(config) : new Set();
 }
 
-/** False if a process with records of the pipeline does not say whether it settles any, as one of 0.2.0. */
-export function tellsProgress(
-  pipelineId: string,
-  { reports }: Reports,
-): boolean {
-  return reports.flatMap((it) => ownEntry(it, pipelineId) ?? [])
-    .flatMap(({ counts }) => Object.values(counts))
-    .every(({ hasSettled }) => hasSettled !== undefined);
-}
-
 /** True if the stage cannot work in one of the processes. */
 export function hasTrouble(
   pipelineId: string,

@@ -1,5 +1,4 @@
 /** The command `recopy`, and what `status` says about the tables of a mirror. */
-import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { MirrorStatus } from "../../../../proto/messages/router.ts";
 import type { Call } from "../../command.ts";
@@ -32,10 +31,7 @@ export function mirrorText(
   listsAll: boolean,
   enabled: boolean,
 ): string {
-  const { tables, tableCount, heldBytes, reportedAt, unfollowed } = status;
-  // A router of the last release says only when the source has reported.
-  const ageMs = status.ageMs ??
-    systemClock.nowMs() - Number(reportedAt?.seconds) * 1_000;
+  const { tables, tableCount, heldBytes, ageMs = 0, unfollowed } = status;
   const state = reportState({ enabled, ageMs, isFailing: !!status.isFailing });
   const open = tables.filter(({ phase }) => phase !== "following");
   const shown = listsAll ? tables : open;

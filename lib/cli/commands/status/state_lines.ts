@@ -12,7 +12,7 @@ const namesMax = 10;
 /** The states that get a line. The table shows the others well enough. */
 const lateStates: readonly PipelineState[] = ["held up", "waiting", "behind"];
 
-/** Empty also if the router does not say what the records do. */
+/** Empty also if the request has not asked for the lag. */
 export function stateOf(
   { config, status }: PipelineDescription,
   open: readonly ListedProblem[],

@@ -20,11 +20,7 @@ import type { ReplicatedState } from "../../../core/cluster/consensus/replicated
 import type { CallContext, Handlers } from "../../../core/net/rpc/handler.ts";
 import { configOf, storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { ClusterLags } from "../../status/cluster_lags.ts";
-import {
-  hasTrouble,
-  progressOf,
-  tellsProgress,
-} from "../../status/pipeline_progress.ts";
+import { hasTrouble, progressOf } from "../../status/pipeline_progress.ts";
 import { mirrorStatuses } from "../../hosting/stages/copy_reports.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
@@ -342,7 +338,7 @@ export class AdminHandler implements AdminHandlers {
       ...this.#activity.leaseCounts?.(),
       lags: Object.fromEntries(cluster?.lags.get(pipelineId) ?? []),
       lagWarnings: cluster?.warnings,
-      ...cluster && tellsProgress(pipelineId, cluster) &&
+      ...cluster &&
         {
           progress: progressOf(pipeline, cluster, cluster.lags.get(pipelineId)),
         },

@@ -158,22 +158,21 @@ export class KeyExchange {
     id: number,
     stage: GetKeysRequest,
     entries: Uint8Array,
-  ): Promise<boolean> {
+  ): Promise<void> {
     const { nodeId, peers, files } = this.#parts;
-    if (!peers.members.includes(id)) return false;
-    if (!this.#presentFile(stage)) return true;
+    if (!peers.members.includes(id) || !this.#presentFile(stage)) return;
     const arrived = { entries, nowMs: files.clock.nowMs() };
-    const { hasArrivedKeys = false } = await peers.call(
+    await peers.call(
       id,
       claimKeys,
       { ...stage, nodeId, arrived },
       { timeoutMs: askMs, channels: this.#channels },
     );
-    return hasArrivedKeys;
   }
 
   async #offerTo(id: number): Promise<boolean> {
     const { nodeId, peers } = this.#parts;
+    if (!peers.members.includes(id)) return false;
     try {
       await peers.call(id, fetchKeys, { nodeId }, { timeoutMs: keysOfferMs });
       return true;

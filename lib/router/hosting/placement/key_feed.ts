@@ -23,8 +23,8 @@ const partOverheadBytes = 200;
 
 /** The calls to the other router. */
 export interface FedRouter {
-  /** Resolves with false if the router does not take such keys. Rejects if they must be sent again. */
-  send(stage: GetKeysRequest, entries: Uint8Array): Promise<boolean>;
+  /** Rejects if the keys must be sent again. */
+  send(stage: GetKeysRequest, entries: Uint8Array): Promise<void>;
   /** Makes the router fetch all keys. Resolves with false if that has failed. */
   offerAll(): Promise<boolean>;
 }
@@ -37,7 +37,8 @@ export class KeyFeed {
   #bytes = 0;
   /** Whether the router lacks keys that are not in the backlog. A copy of all keys is costly, so it is offered once. */
   #gap: "none" | "open" | "offered" = "none";
-  #lastAnswer: "taken" | "ignored" | "failed" = "taken";
+  /** True if the latest call has failed. */
+  #hasFailed = false;
   #feeding: Promise<void> | undefined;
   #offering: Promise<void> | undefined;
 
@@ -75,11 +76,10 @@ export class KeyFeed {
   async #feed(): Promise<void> {
     const { signal } = this.#closing;
     do {
-      const hasFailed = this.#lastAnswer === "failed";
-      await pause(hasFailed ? keyFeedRetryMs : keyFeedPauseMs, signal);
+      await pause(this.#hasFailed ? keyFeedRetryMs : keyFeedPauseMs, signal);
       if (signal.aborted) return;
       await this.#sendBacklog();
-      if (this.#gap === "open" && this.#lastAnswer === "taken") {
+      if (this.#gap === "open" && !this.#hasFailed) {
         this.#offering ??= this.#fillGap();
       }
     } while (this.#backlog.size > 0);
@@ -98,9 +98,7 @@ export class KeyFeed {
       Array.from(
         this.#backlog,
         ([stage, parts]) =>
-          this.#sendStage(stage, parts).catch(() =>
-            this.#lastAnswer = "failed"
-          ),
+          this.#sendStage(stage, parts).catch(() => this.#hasFailed = true),
       ),
     );
   }
@@ -109,9 +107,8 @@ export class KeyFeed {
   async #sendStage(stage: GetKeysRequest, parts: Uint8Array[]): Promise<void> {
     for (let left = parts.length; left > 0;) {
       const { entries, count } = nextChunk(parts);
-      const isTaken = await this.#router.send(stage, entries);
-      this.#lastAnswer = isTaken ? "taken" : "ignored";
-      if (!isTaken) this.#gap = "open";
+      await this.#router.send(stage, entries);
+      this.#hasFailed = false;
       // The backlog was dropped meanwhile.
       if (this.#backlog.get(stage) !== parts) return;
       this.#bytes -= sizeOf(parts.splice(0, count));

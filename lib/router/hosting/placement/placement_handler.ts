@@ -87,6 +87,7 @@ export function placementHandlers(
     claimKeys(request) {
       if (!request.arrived) return otherKeys.answer(request);
       keys.take(request, request.arrived);
+      // Without this field, a router of the last release offers all its keys at its stop.
       return { hasArrivedKeys: true };
     },
     async fetchKeys({ nodeId }, { signal }) {

@@ -1,9 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { idleStatus } from "../../../../lib/router/handlers/stage_status.ts";
-import {
-  progressOf,
-  tellsProgress,
-} from "../../../../lib/router/status/pipeline_progress.ts";
+import { progressOf } from "../../../../lib/router/status/pipeline_progress.ts";
 import { configCodec } from "../../../../proto/shared_codecs.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 
@@ -48,15 +45,4 @@ Deno.test("progressOf() counts the records in a buffer, and the age of any lag",
   };
   assertEquals(withLagAt("in.from-buffer"), [true, 900]);
   assertEquals(withLagAt("in"), [false, 900]);
-});
-
-Deno.test("tellsProgress() is false if a process of 0.2.0 has records of the pipeline", () => {
-  const reports = [
-    { p: { stages: {}, counts: { in: { hasSettled: false } } } },
-    { old: { stages: {}, counts: { in: { latencies: [3] } } } },
-  ];
-  assertEquals(
-    ["p", "old", "unused"].map((id) => tellsProgress(id, { reports })),
-    [true, false, true],
-  );
 });

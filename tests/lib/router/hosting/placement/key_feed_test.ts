@@ -14,15 +14,15 @@ class Other {
   readonly feed = new KeyFeed(this);
   /** The number of keys in each call that it has taken. */
   readonly got: number[] = [];
-  state: "takes" | "ignores" | "down" = "takes";
+  state: "takes" | "down" = "takes";
   calls = 0;
   fetches = 0;
 
-  send(_stage, entries: Uint8Array): Promise<boolean> {
+  send(_stage, entries: Uint8Array): Promise<void> {
     this.calls++;
     if (this.state === "down") return Promise.reject(new Error("down"));
-    if (this.state === "takes") this.got.push(entries.length / entryBytes);
-    return Promise.resolve(this.state === "takes");
+    this.got.push(entries.length / entryBytes);
+    return Promise.resolve();
   }
 
   offerAll(): Promise<boolean> {
@@ -43,16 +43,6 @@ Deno.test("KeyFeed sends new keys together, also after an outage, and a stop sen
   other.feed.add(stage, keys(4));
   await other.feed.finish();
   assertEquals([other.got, other.fetches], [[3, dedupeChunkKeys, 4], 0]);
-});
-
-Deno.test("a router that ignores new keys fetches all of them, but only at the stop", async () => {
-  const other = new Other();
-  other.state = "ignores";
-  other.feed.add(stage, keys(1));
-  await until(() => other.calls > 0);
-  assertEquals(other.fetches, 0);
-  await other.feed.finish();
-  assertEquals(other.fetches, 1);
 });
 
 Deno.test("a router whose backlog was dropped fetches all keys once", async () => {
