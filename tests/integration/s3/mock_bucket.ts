@@ -19,7 +19,11 @@ export function s3Refusal(
 export class MockBucket implements AsyncDisposable {
   readonly objects: Map<
     string,
-    { body: Uint8Array<ArrayBuffer>; metadata?: [string, string][] }
+    {
+      body: Uint8Array<ArrayBuffer>;
+      metadata?: [string, string][];
+      modifiedMs?: number;
+    }
   > = new Map();
   readonly options: object;
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
@@ -55,9 +59,11 @@ export class MockBucket implements AsyncDisposable {
 
   #listing(prefix: string): Response {
     const entries = [...this.objects].filter(([key]) => key.startsWith(prefix))
-      .map(([key, { body }]) =>
+      .map(([key, { body, modifiedMs = Date.UTC(2026, 0) }]) =>
         `<Contents><Key>${key}</Key><ETag>${md5(body)}</ETag>` +
-        `<Size>${body.length}</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>`
+        `<Size>${body.length}</Size><LastModified>${
+          new Date(modifiedMs).toISOString()
+        }</LastModified></Contents>`
       );
     return new Response(
       `<ListBucketResult>${entries.join("")}</ListBucketResult>`,
