@@ -57,6 +57,7 @@ import { rolloutMutants } from "./rollouts.ts";
 import { serviceNameMutants } from "./service_names.ts";
 import { setAsideMutants } from "./set_aside.ts";
 import { sharedSourceMutants } from "./shared_sources.ts";
+import { storedFormMutants } from "./stored_forms.ts";
 import { tableMutants } from "./tables.ts";
 import { totalsMutants } from "./totals.ts";
 import { wholeMutants } from "./whole.ts";
@@ -111,6 +112,7 @@ export const mutants: readonly Mutant[] = [
   ...cornerMutants,
   ...counterMutants,
   ...resumeMutants,
+  ...storedFormMutants,
   ...tableMutants,
   ...totalsMutants,
   ...wholeMutants,

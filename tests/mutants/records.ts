@@ -863,7 +863,7 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "resets: a snapshot lacks a restore that another version has served",
+  name: "resets: a snapshot lacks a restore that is only in the log",
   job: "stored/edf80b90a_restore",
   edits: [{
     file: "lib/router/running_router.ts",
