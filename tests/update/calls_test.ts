@@ -1,10 +1,7 @@
 /** Calls of lookups and sinks give the same bytes, failures and idempotency keys as in the last release. */
 import { assert, assertEquals } from "@std/assert";
 import { type Random, shuffled } from "../../lib/base/random.ts";
-import {
-  LaneBatch,
-  RecordStatus,
-} from "../../lib/core/flow/calls/lane_batch.ts";
+import { LaneBatch } from "../../lib/core/flow/calls/lane_batch.ts";
 import { LookupCache } from "../../lib/core/flow/calls/lookup_cache.ts";
 import { LookupCall } from "../../lib/core/flow/calls/lookup_call.ts";
 import { SinkCall } from "../../lib/core/flow/calls/sink_call.ts";
@@ -192,16 +189,10 @@ function* lookups(version: Version, draw: Draw): Iterable<unknown> {
       records: outputs?.view.bytes.toHex(),
       slots: outputs?.slots,
       lineage: outputs?.lineage,
-      // An intended difference: an answer that is no text now says that its record is bad.
-      statuses: batch.statuses.slice(0, batch.count).map((status, at) =>
-        /UTF-8/.test(batch.failures.get(at)?.message ?? "")
-          ? RecordStatus.FailedForGood
-          : status
-      ),
+      statuses: batch.statuses.slice(0, batch.count),
       failures: [...batch.failures],
       dropped,
-      // An intended difference: a miss also counts if its record is dropped.
-      missed: version === present ? missed : missed + (dropped?.length ?? 0),
+      missed,
     };
   }
 }

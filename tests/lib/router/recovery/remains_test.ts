@@ -157,7 +157,14 @@ Deno.test("a crash at any commit of a recovery leaves the old cluster or the new
 });
 
 Deno.test("a recovery keeps the pipelines of each release's data directory", async () => {
-  const later = ["d4ace07", "ad00571", "7948727", "0e33c0539", "edf80b90a"]
+  const later = [
+    "d4ace07",
+    "ad00571",
+    "7948727",
+    "0e33c0539",
+    "edf80b90a",
+    "bbfb0e626",
+  ]
     .map((it) => `${it}/router/data`);
   for (const path of ["65e7f5e/killed", "25c9b68/plain/data", ...later]) {
     await inWritten(path, async (directory) => {

@@ -45,6 +45,6 @@ Deno.test("wayBack() ends for good with the first entry above the level of the r
   await cluster.node(1).replicated.upToDate();
   assertMatch(
     wayBackText(wayBack(cluster.node(1).replicated)),
-    /^Version 0\.2\.0 cannot run .* has since been removed. .* a fresh backup/,
+    /^Version 0\.3\.0 cannot run .* has since been removed. .* a fresh backup/,
   );
 });
