@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "1387bcd9dd9f6b8dfa9bc055e6cf1787e53d450968a6f330f4c6f8da6f838e60";
+  "229ae30875ce3b798cff1a4f7b03232802e8dfe47566784d5148aef837f0c82c";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

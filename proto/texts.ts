@@ -184,7 +184,7 @@ export const protoLines: Record<string, string[]> = {
   "  // FAILED_PRECONDITION until every router of the cluster supports this method.",
   "  rpc ResetSourceOffset(ResetSourceOffsetRequest) returns (ResetSourceOffsetResponse);",
   "  // Moves a connector to its first record at or after a time, backwards or forwards.",
-  "  // FAILED_PRECONDITION if the source knows no times, and until every router supports this method.",
+  "  // FAILED_PRECONDITION if the source knows no times.",
   "  rpc ResetSourceToTime(ResetSourceToTimeRequest) returns (ResetSourceToTimeResponse);",
   "  // Sends settled records again, only to some sinks. Later records reach all sinks, and none is skipped.",
   "  // FAILED_PRECONDITION unless the source is \"kafka\" or a buffer with \"keep\", and until every router",

@@ -48,8 +48,7 @@ export interface CheckpointServiceMethods {
   };
   /**
    * Moves a connector to its first record at or after a time, backwards or
-   * forwards. FAILED_PRECONDITION if the source knows no times, and until every
-   * router supports this method.
+   * forwards. FAILED_PRECONDITION if the source knows no times.
    */
   resetSourceToTime: {
     request: ResetSourceToTimeRequest;
