@@ -7,7 +7,7 @@ import type { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 
 /** Empties `keys`, and returns its ids. */
 export function takeIds(keys: string[][]): string[] {
-  return keys.splice(0).map(([id]) => id);
+  return keys.splice(0).map(([id]) => id!);
 }
 
 /** The idempotency key that the release gave each id. */
