@@ -31,6 +31,13 @@ export function pipelinesPort(
   { directory, outlets, places, hosted, addressed, keys, flow, pulls, state }:
     PipelineParts,
 ): PipelinesPort {
+  let { restoredAt } = state;
+  /** A router that catches up by a snapshot can learn of a restore only from its checkpoint. */
+  const followRestore = (): void => {
+    if (state.restoredAt === restoredAt) return;
+    restoredAt = state.restoredAt;
+    pulls.restored();
+  };
   return {
     setPipeline: (pipeline) => {
       for (const id of hosted.outdatedBy(pipeline)) pulls.restart(id);
@@ -64,11 +71,13 @@ export function pipelinesPort(
     },
     positionChanged: (...partition) => flow.positionChanged(...partition),
     positionsChanged: () => {
+      followRestore();
       for (const source of hosted.sources()) source.forgetRetries();
       flow.positionsChanged();
     },
     skipRefused: (...partition) => flow.skipRefused(...partition),
     checkpointSaved: (serviceId) => {
+      followRestore();
       noteReportArrival(state, serviceId);
       pulls.checkpointSaved(serviceId);
       const sourceId = rewoundSource(serviceId);

@@ -194,6 +194,11 @@ export class PullSupervisor {
     this.#pulls.closeSoon(sourceId);
   }
 
+  /** A restore has replaced all stored positions, so no read may go on from the one in its memory. */
+  restored(): void {
+    for (const sourceId of this.#pulls.closeReads()) this.changed(sourceId);
+  }
+
   /** Carries out the stored requests to rewind the source. */
   rewind(sourceId: string): void {
     for (const pull of this.#pulls.present) {

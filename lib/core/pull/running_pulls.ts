@@ -77,6 +77,16 @@ export class RunningPulls<Group> {
     }
   }
 
+  /** Ends each pull that has a position, without a further ack. Returns the ids of their sources. */
+  closeReads(): ReadonlySet<string> {
+    for (const [key, pull] of this.#pulls) {
+      if (!isPort(pull)) this.#end(key);
+    }
+    const reads = this.ending.filter((pull) => !isPort(pull));
+    for (const pull of reads) void pull.close();
+    return new Set(reads.map(({ target }) => target.sourceId));
+  }
+
   /** Resolves when all pulls have ended. */
   async endAll(): Promise<void> {
     for (const key of this.#pulls.keys()) this.#end(key);

@@ -1,7 +1,7 @@
 /**
  * Hands the trail of a read to the next read of its partition, on any router. It is a checkpoint beside the cursor,
- * which a read can ignore at the price of repeats. It counts for one read only, and not after a deletion or a reset
- * for all sinks.
+ * which a read can ignore at the price of repeats. It counts for one read only, and not after a deletion, a restore, or
+ * a reset for all sinks.
  */
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
@@ -21,6 +21,8 @@ const trailWriteMs = 3_000;
 export interface CursorMark {
   /** Changes when a reset replaces the cursor, and with the deletion of the pipeline. */
   readonly reset: string;
+  /** The number of the latest restore. It is not stored. */
+  readonly restoredAt: number;
   /** The stored requests to rewind the cursor, the oldest first. Their ids count from 1. */
   readonly rewinds: readonly { id: number; sinks?: Rewound["sinks"] }[];
   /** Changes with each read that sends a record. */
@@ -98,6 +100,7 @@ export class StoredTrail {
     this.rewound();
     const mark = this.#parts.markOf(this.#assignment), before = this.#mark;
     if (before?.reset !== mark.reset || before.read === mark.read) return;
+    if (before.restoredAt !== mark.restoredAt) return;
     // The repair of a late write needs the newer records once more.
     if (this.#fence.watches.size > 0 || this.#fence.lease.leftMs() <= 0) return;
     const passed = this.trail.passed();

@@ -105,6 +105,7 @@ export class CursorRead {
   ): Promise<CursorRead> {
     const { store, sourceId, partition } = parts;
     if (earlier && earlier.#isUnsaved) await earlier.#save();
+    const restoredAt = await store.restoredAt?.();
     const latest = await store.load(sourceId, partition);
     const epoch = await store.epoch(sourceId, partition);
     const { cursor, rewind }: Partial<SavedCursor> = latest?.epoch === epoch
@@ -118,7 +119,13 @@ export class CursorRead {
     const reserved = isFirst || knowsAllReads
       ? known
       : numberAfter(known, systemClock.nowMs());
-    const saved = { cursor, reserved, epoch, ...rewind && { rewind } };
+    const saved = {
+      cursor,
+      reserved,
+      epoch,
+      ...rewind && { rewind },
+      ...restoredAt !== undefined && { restoredAt },
+    };
     const read = new CursorRead(parts, saved, latest);
     read.#knowsAllReads = knowsAllReads;
     return read;

@@ -18,6 +18,8 @@ export interface SavedCursor {
   readonly epoch: number;
   /** The latest rewind in this epoch. It stays after its end, because a repair can read its records again. */
   readonly rewind?: Rewind | undefined;
+  /** The latest restore before the read began. It is not stored. A later restore ends the read. */
+  readonly restoredAt?: number | undefined;
 }
 
 /**
@@ -35,6 +37,8 @@ export interface CursorStore {
   load(sourceId: string, partition: number): Promise<SavedCursor | undefined>;
   /** The present epoch of the partition. */
   epoch(sourceId: string, partition: number): Promise<number>;
+  /** The number of the latest restore, or 0. Absent if the store cannot tell. */
+  restoredAt?(): Promise<number>;
   save(sourceId: string, partition: number, saved: SavedCursor): Promise<void>;
   /** The cursor after the stored requests to rewind that it lacks. */
   rewound?(
@@ -58,6 +62,8 @@ export async function advanceCursor(
   if (latest?.epoch !== saved.epoch || latest.reserved > saved.reserved) {
     return false;
   }
+  // A backup from the time of this read has its epoch and its numbers.
+  if (await store.restoredAt?.() !== saved.restoredAt) return false;
   await store.save(sourceId, partition, saved);
   return true;
 }

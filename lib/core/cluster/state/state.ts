@@ -76,6 +76,11 @@ export class State {
     return Math.max(this.#restoredAt, notedRestore(this.checkpoints));
   }
 
+  /** True from the first command of a restore to its last. */
+  get isRestoring(): boolean {
+    return this.#tables.restoreParts.leases().length > 0;
+  }
+
   get pipelines(): PipelinesView {
     return this.#tables.pipelines;
   }

@@ -186,7 +186,12 @@ export class BackupHandler implements BackupHandlers {
       await buffers.require(snapshotId);
       removal = removalBy(checked, state);
       if (!validateOnly) {
-        await this.#restore(snapshotId, levelOf(plans), context);
+        await whileSourcesStop(
+          this.#replicated,
+          this.#running.pending,
+          context,
+          () => this.#restore(snapshotId, levelOf(plans), signal),
+        );
         audit(context, "backup restore", {
           snapshot: snapshotId,
           removed: removal.removedPipelines.join(),
@@ -223,10 +228,9 @@ export class BackupHandler implements BackupHandlers {
   async #restore(
     id: string,
     level: number,
-    call: CallContext,
+    signal: AbortSignal,
   ): Promise<void> {
     const replicated = this.#replicated;
-    const { signal } = call;
     const action = `restore snapshot "${id}"`;
     const restoreId = crypto.randomUUID();
     await replicated.change(action, {
@@ -243,12 +247,7 @@ export class BackupHandler implements BackupHandlers {
           ),
       );
       const finishRestore = { restoreId, parts, keeps: prefixesOfDisks };
-      await whileSourcesStop(
-        replicated,
-        this.#running.pending,
-        call,
-        () => replicated.change(action, { finishRestore }, signal),
-      );
+      await replicated.change(action, { finishRestore }, signal);
       log.info("State restored from a snapshot", { id });
     } catch (error) {
       replicated.change(action, { cancelRestore: { restoreId } })

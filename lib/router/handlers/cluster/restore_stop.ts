@@ -1,6 +1,7 @@
 /**
- * Stops the sources that a router reads before a restore replaces their positions. A running source would go on from
- * the position in its memory, and save it over the restored one. The restored state starts its own pipelines.
+ * Stops the sources that a router reads before a restore replaces their positions. A service that is being read would
+ * save its cursor over the restored one. A read whose records wait stays open, and the restore itself ends it. The
+ * restored state starts its own pipelines.
  */
 import type { Pipeline } from "../../../../proto/messages/state.ts";
 import { systemClock } from "../../../base/clock.ts";
@@ -23,7 +24,7 @@ import { drainAskTimeoutMs, drainLookMs } from "../../limits.ts";
 import { authorOf } from "../audit.ts";
 import type { PendingAt, PendingPort } from "../admin/pipeline_drain.ts";
 
-/** The longest wait of a restore for its sources to stop. It is above the time after which a router gives up a read. */
+/** The longest wait of a restore for the records in flight. Then they can arrive beside their resends. */
 const restoreStopMs = 15_000;
 
 /** If `restore` fails, the stopped pipelines run again. */
@@ -72,7 +73,7 @@ function keepsPosition(state: State, pipeline: Readonly<Pipeline>): boolean {
       .some(({ identity }) => identity.capabilities.includes(pullCapability));
 }
 
-/** By `endMs`, each router has given up its reads, even those whose records wait for a sink. */
+/** Resolves when the reads of the pipeline have ended, or at `endMs`. */
 async function stopped(
   pending: PendingPort,
   pipelineId: string,

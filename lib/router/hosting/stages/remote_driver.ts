@@ -230,6 +230,7 @@ export class RemoteDriver implements Tenant {
       rewound: ({ partition, ...saved }) =>
         cursors.rewound!(name, partition, saved),
       epoch: (partition) => cursors.epoch(name, partition),
+      restoredAt: () => cursors.restoredAt!(),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
       advanceCursors: (all) => {
         this.#acks.cursorSaved();

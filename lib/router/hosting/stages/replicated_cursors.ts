@@ -1,4 +1,5 @@
 /** The cursors of hosted sources, in the replicated state. */
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import { withTimeout } from "../../../base/pause.ts";
 import { placesOf, wordsOf } from "../../../connectors/connectors.ts";
 import {
@@ -46,7 +47,14 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
     },
     epoch: async (sourceId, partition) =>
       (await current()).position(sourceId, partition)?.epoch ?? 0,
+    restoredAt: () => Promise.resolve(replicated.state.restoredAt),
     save: async (sourceId, partition, saved) => {
+      if (replicated.state.isRestoring) {
+        throw new ConveyorError(
+          Code.Unavailable,
+          `Cannot save the cursor of source "${sourceId}" during a restore`,
+        );
+      }
       await withTimeout(
         replicated.timeoutMs(cursorTimeoutMs),
         (signal) =>

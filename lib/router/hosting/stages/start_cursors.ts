@@ -59,7 +59,7 @@ export function presentCursor(
 }
 
 export function cursorMark(
-  state: CursorState & Pick<State, "pipelines">,
+  state: CursorState & Pick<State, "pipelines" | "restoredAt">,
   { sourceId, partition }: Assignment,
 ): CursorMark {
   const saved = storedCursor(state, sourceId, partition);
@@ -67,7 +67,8 @@ export function cursorMark(
   const rewinds = rewindRequests(state, sourceId);
   const pipeline = state.pipelines.get(sourceId.replace(/\/[^/]*$/, ""));
   const reset = `${pipeline?.createdAtMs} ${epoch}`;
-  return { reset, rewinds, read: `${saved?.reserved}` };
+  const { restoredAt } = state;
+  return { reset, restoredAt, rewinds, read: `${saved?.reserved}` };
 }
 
 /** The saved cursor of a partition, or the start of its epoch if no read has saved one since. */

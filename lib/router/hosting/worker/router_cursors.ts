@@ -20,6 +20,7 @@ export function routerCursors(
     rewound: (_sourceId, partition, saved) =>
       router.call("rewound", { ...saved, partition }),
     epoch: (_sourceId, partition) => router.call("epoch", partition),
+    restoredAt: () => router.call("restoredAt", undefined),
     save: (_sourceId, partition, saved) =>
       router.call("saveCursor", { ...saved, partition }),
     advance: async (partition, saved) => {

@@ -273,6 +273,7 @@ export interface RouterCalls {
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   rewound(saved: PartitionCursor): Promise<SavedCursor>;
   epoch(partition: number): Promise<number>;
+  restoredAt(): Promise<number>;
   advanceCursors(
     cursors: readonly PartitionCursor[],
   ): Promise<readonly Advanced[]>;
