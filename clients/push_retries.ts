@@ -3,7 +3,8 @@
  *
  * Example: the sink is down, and a push of "order-17" times out after the client has sent it. The next push of that
  * event sends nothing, and waits for the ack of the first. If that ack has come meanwhile, the push sends the event
- * under its first number. The router drops it, unless a reset, a restore or a new pipeline has come between.
+ * under its first number. The router drops it, unless a reset, a restore or an edit has come between. Once a
+ * caller has the ack, the next push is a new event.
  */
 import { systemClock } from "../lib/base/clock.ts";
 import { crc32c } from "../lib/base/crc32c.ts";
@@ -109,7 +110,12 @@ export class PushRetries {
     endWait();
     for (const [set, waiter] of waiters) set.delete(waiter);
     const failed = ends.find((end) => end.status === "rejected");
-    if (failed === undefined) return outcomes;
+    if (failed === undefined) {
+      // After a rejection, the caller can send all events again.
+      if (outcomes.some(isRejected)) return outcomes;
+      for (const digest of digests) this.#settled.delete(digest);
+      return outcomes;
+    }
     this.#remember(events.map(hashOf), digests, outcomes);
     throw failed.reason;
   }

@@ -1,6 +1,6 @@
 /**
  * Remembers settled records whose callers have left before the ack, so that their retries are not delivered.
- * It keeps two generations of keys, and drops the older one whole. A forgotten key costs only a repeat.
+ * A key is deleted when a retry has got the ack. It keeps two generations of keys, and drops the older one whole. A forgotten key costs only a repeat.
  */
 import type { Clock } from "./clock.ts";
 import { invariant } from "./invariant.ts";
@@ -43,6 +43,11 @@ export class LeftKeys<Key extends string | number, Value = undefined> {
     }
     this.#newer.set(key, value);
     invariant(this.#newer.size <= leftKeysMax, "too many keys are remembered");
+  }
+
+  delete(key: Key): void {
+    this.#newer.delete(key);
+    this.#older.delete(key);
   }
 
   #turn(sinceMs: number): void {

@@ -141,8 +141,8 @@ export class PodSources {
       // Revoked pipelines would give their open calls up.
       assigned.close();
       await during(() => {
-        flow.holdBacklogs(options.drainTimeoutMs / 4);
-        return flow.hasCalls;
+        flow.stageHolds.holdBacklogs(options.drainTimeoutMs / 4);
+        return flow.stageHolds.hasCalls;
       }, options.drainTimeoutMs / 2);
       await inTime(options.drainTimeoutMs / 4, flow.commitAll());
     }

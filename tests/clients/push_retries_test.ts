@@ -33,12 +33,18 @@ for (const status of [AckStatus.Accepted, AckStatus.Rejected]) {
     for (let attempt = 0; attempt < 3; attempt++) {
       await assertRejects(() => retries.push([event(1)], { timeoutMs: 1 }));
     }
+    await assertRejects(() => retries.push([event(2, 2)], { timeoutMs: 1 }));
     const joined = retries.push([event(1), event(1, 7)], {});
     ack.resolve();
     assertEquals((await joined).map((it) => it.status), [status, status]);
+    // Only the caller of the second event has had no ack.
     await retries.push([event(1)], {});
-    const last = status === AckStatus.Accepted ? "0 as 1" : "0 as 3";
-    assertEquals(sent, ["0 as 1", "7 as 2", last]);
+    await retries.push([event(2, 2)], {});
+    await retries.push([event(2, 2)], {});
+    const last = status === AckStatus.Accepted
+      ? ["2 as 2", "2 as 5"]
+      : ["2 as 5", "2 as 6"];
+    assertEquals(sent, ["0 as 1", "2 as 2", "7 as 3", "0 as 4", ...last]);
   });
 }
 

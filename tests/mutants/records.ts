@@ -397,8 +397,34 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "has left",
   edits: [{
     file: "lib/core/flow/acks/ack_tracker.ts",
-    from: "mayComeAgain && !removed",
+    from: "isLeft && !removed",
     to: "false",
+  }],
+}, {
+  name: "retries: an edit leaves the settled records known",
+  job: "lib/core/flow/caller_retries",
+  filter: "across an edit",
+  edits: [{
+    file: "lib/core/flow/admission/sources.ts",
+    from: "before && changesWork(before, config)",
+    to: "false",
+  }],
+}, {
+  name: "retries: a record stays known after the ack of its retry",
+  job: "lib/core/flow/caller_retries",
+  filter: "across an edit",
+  edits: [{
+    file: "lib/core/flow/admission/retries.ts",
+    from: "if (!this.#hasOldNumbers) digests.delete(key);",
+    to: "",
+  }],
+}, {
+  name: "resets: a read whose records wait outlasts a restore",
+  job: "integration/backup/waiting_restore",
+  edits: [{
+    file: "lib/router/pipelines_port.ts",
+    from: "pulls.restored();",
+    to: "",
   }],
 }, {
   name: "retries: client takes a rejected event for settled",
@@ -424,7 +450,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "once",
   edits: [{
     file: "lib/router/hosting/worker/request_retries.ts",
-    from: "open.mayComeAgain && reasons.length === 0",
+    from: "open.isLeft && reasons.length === 0",
     to: "false",
   }],
 }, {
@@ -606,7 +632,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "under a backlog",
   edits: [{
     file: "lib/sidecar/pod_sources.ts",
-    from: "flow.holdBacklogs(options.drainTimeoutMs / 4);",
+    from: "flow.stageHolds.holdBacklogs(options.drainTimeoutMs / 4);",
     to: "",
   }],
 }, {

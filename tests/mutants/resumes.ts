@@ -6,7 +6,7 @@ export const resumeMutants: readonly Mutant[] = [{
   job: "integration/once/once_resume",
   edits: [{
     file: "lib/router/once/once_run.ts",
-    from: "flow.holdStages(id, held);",
+    from: "flow.stageHolds.holdStages(id, held);",
     to: "",
   }],
 }, {

@@ -100,6 +100,8 @@ export interface DeadLetterParts extends LetterReplayParts {
   readonly boundsOf: (pipelineId: string) => LetterBounds;
   /** Largest message that may be sent. */
   readonly messageBytesMax: number;
+  /** Called after a discard. The id is empty if the dead letters can be of any pipeline. */
+  readonly onDiscard?: (pipelineId: string) => void;
 }
 
 export class DeadLetterHandler implements Handlers<ServedMethods> {
@@ -165,6 +167,7 @@ export class DeadLetterHandler implements Handlers<ServedMethods> {
   ): Promise<Pick<DiscardResult, "discarded">> => {
     const selected = selective("discard", filter);
     const discarded = await this.#parts.letters.discard(selected);
+    if (discarded > 0) this.#parts.onDiscard?.(selected.pipelineId ?? "");
     return { discarded: BigInt(discarded) };
   };
 

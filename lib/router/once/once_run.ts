@@ -238,7 +238,10 @@ export class OnceRun {
         if (first) throw this.#errorOf(first, lastingTroubleMs);
         this.#holds.observe(nowMs - lastMs, this.reports);
         if (dataDir !== undefined) {
-          flow.holdStages(this.#pipeline.id, this.#holds.whileRunning());
+          flow.stageHolds.holdStages(
+            this.#pipeline.id,
+            this.#holds.whileRunning(),
+          );
         }
         lastMs = nowMs;
         progress({
@@ -274,9 +277,9 @@ export class OnceRun {
     const endMs = systemClock.monotonicMs() + limitMs + 2 * this.#callMs();
     while (!failed.aborted && systemClock.monotonicMs() < endMs) {
       const held = this.#holds.whileStopping();
-      flow.holdStages(id, held);
+      flow.stageHolds.holdStages(id, held);
       if (await inTime(onceLookMs, ended)) break;
-      if (held.size > 0 && flow.isAtRest(id)) break;
+      if (held.size > 0 && flow.stageHolds.isAtRest(id)) break;
       this.#holds.observe(onceLookMs, this.reports);
     }
     this.#closing.abort();

@@ -3,7 +3,7 @@
  * Method: a sink that keeps each repeat holds the first attempt until its caller has left.
  */
 import { assertEquals, assertRejects } from "@std/assert";
-import { BackupClient, Sidecar } from "@conveyor/grpc";
+import { BackupClient, Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import {
@@ -13,6 +13,8 @@ import {
 } from "../../fixtures/routers/router_setup.ts";
 import { eventCaller } from "../../fixtures/services/event_caller.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { TwoSinks } from "../../fixtures/routers/two_sinks.ts";
 
 /** Each attempt has the same idempotency key. */
 type Send = (text: string, timeoutMs: number) => Promise<unknown>;
@@ -63,7 +65,7 @@ const callers: Record<string, (setup: RouterSetup) => Promise<Caller>> = {
 };
 
 for (const [name, open] of Object.entries(callers)) {
-  Deno.test(`the resend of ${name} is delivered after a new pipeline, a restore and a reset`, async () => {
+  Deno.test(`the resend of ${name} is delivered after an ack, an edit, a new pipeline, a restore and a reset`, async () => {
     await using setup = await RouterSetup.start();
     const admin = await setup.admin();
     const backups = setup.own(await BackupClient.connect(setup.url));
@@ -87,22 +89,42 @@ for (const [name, open] of Object.entries(callers)) {
     // A port opens, and a sink returns, some time after the command.
     const deliver = (text: string) =>
       until(() => send(text, 60_000).then(() => true, () => false));
+    const pending = async () =>
+      (await admin.metrics()).conveyor_records_under_way;
     const countOf = (text: string) => stored.filter((it) => it === text).length;
-    const resendAfter = async (text: string, step: () => Promise<unknown>) => {
+    const resendAfter = async (
+      text: string,
+      step: () => Promise<unknown>,
+      count = 2,
+    ) => {
       await deliver(`before ${text}`);
       hold = Promise.withResolvers();
       const leave = () => assertRejects(() => send(text, 200));
       await until(async () => await leave() && countOf(text) > 0);
       await leave();
+      // A later record in the flow shows that the router has seen the caller leave.
+      const before = await pending();
+      const behind = deliver(`behind ${text}`);
+      await until(async () => await pending() > before);
       hold.resolve();
-      await deliver(`behind ${text}`);
-      await deliver(text);
-      assertEquals(countOf(text), 1, "a retry");
+      await behind;
       await step();
       await deliver(text);
-      assertEquals(countOf(text), 2, text);
+      assertEquals(countOf(text), count, text);
     };
 
+    await resendAfter("retry", () => Promise.resolve(), 1);
+    await resendAfter("same file", () => admin.apply(pipeline), 1);
+    await resendAfter("ack", () => deliver("ack"));
+    await resendAfter("edit", () =>
+      admin.apply({
+        ...pipeline,
+        edges: [{
+          from_stage: "in",
+          to_stage: "out",
+          condition: { expression: "true" },
+        }],
+      }));
     await resendAfter("apply", async () => {
       await admin.disablePipeline("line");
       await admin.deletePipeline("line");
@@ -140,26 +162,67 @@ Deno.test("a sidecar delivers a resend after a restore", async () => {
     grpcAddr: "127.0.0.1:0",
     services: [
       { name: "numbers", type: "source" },
+      { name: "signs", type: "source" },
       { name: "store", type: "sink", url },
     ],
   });
   await admin.createPipeline(line("store"));
+  await admin.apply({
+    id: "signs",
+    enabled: true,
+    stages: [{ id: "in", source: "signs" }, { id: "out", sink: "store" }],
+    edges: ["in -> out"],
+  });
   const { grpc } = await setup.own(sidecar).start();
   const caller = setup.own(await eventCaller(`http://${grpc}`));
   const send = (text: string, timeoutMs = 60_000) =>
     caller.push({ text, idempotencyKey: "a" }, timeoutMs);
   // The backup has the sidecar's registration, so that stays valid.
   await backups.create("one");
+  await admin.disablePipeline("signs");
 
   const leave = () => assertRejects(() => send("1", 200));
   await until(async () => await leave() && stored.length > 0);
   await leave();
   hold.resolve();
   await send("2");
-  await send("1");
-  assertEquals(stored, ["1", "2"]);
   await backups.restore("one");
-  // The sidecar hears of the restore a moment after its caller.
-  await until(async () => await send("1").then(() => stored.length > 2));
-  assertEquals(stored, ["1", "2", "1"]);
+  // The sidecar takes this record only when it has heard of the restore.
+  await using signs = await SourceClient.connect(`http://${grpc}`, "signs");
+  await signs.push({ text: "sign" });
+  await send("1");
+  assertEquals(stored, ["1", "2", "sign", "1"]);
+});
+
+Deno.test("a resend is delivered after its dead letter is discarded", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  const hold = Promise.withResolvers<void>();
+  shop.mail.beforeAnswer = () => hold.promise;
+  shop.book.blockedBy = 1;
+  const retry = { max_attempts: 1 };
+  await shop.apply(
+    { source: "numbers" },
+    {},
+    { on_error: "dead_letter", retry },
+  );
+  await using caller = await eventCaller(router.url);
+  const send = (text: string, ms = 60_000) =>
+    caller.push({ text, idempotencyKey: text }, ms);
+  await until(async () =>
+    await assertRejects(() => send('{"n":1}', 200)) && shop.mail.got.length > 0
+  );
+  hold.resolve();
+  await send('{"n":2}');
+  const discarded = await router.ctl(
+    "letters",
+    "discard",
+    "--pipeline",
+    "shop",
+    "--yes",
+  );
+  assertEquals(discarded.code, 0, discarded.stderr);
+  shop.book.blockedBy = undefined;
+  await send('{"n":1}');
+  assertEquals(shop.book.got, [2, 1]);
 });

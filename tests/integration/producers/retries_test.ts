@@ -27,8 +27,10 @@ async function passOutage(setup: RouterSetup, send: Send): Promise<void> {
   mended.resolve();
   await waiting;
   await send("2", 60_000);
-  await send("1", 60_000);
   assertEquals(stored, ["1", "2"]);
+  // The caller has had its ack, so it wants the record again.
+  await send("1", 60_000);
+  assertEquals(stored, ["1", "2", "1"]);
 }
 
 Deno.test("the retries of a Push call make one record", async () => {

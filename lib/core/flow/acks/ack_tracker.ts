@@ -478,13 +478,12 @@ export class AckTracker implements EntryOwner {
     if (raised) this.raised.push(window);
   }
 
-  /** A copy shows that a caller has given up, even if its connection is open. */
+  /** A copy shows that the earlier callers have given up, even if their connections are open. So the latest one decides. */
   #endRetries(slot: number, removed: boolean): void {
-    const batch = this.#batches[this.#batchOf[slot]!]!;
-    if (batch.retries === undefined) return;
-    batch.retries.ended(slot);
-    const mayComeAgain = batch.isLeft || this.#copyOf[slot] !== 0;
-    if (mayComeAgain && !removed) batch.retries.remember(this.#placeOf[slot]!);
+    this.#batches[this.#batchOf[slot]!]!.retries?.ended(slot);
+    const at = this.#copyOf[slot] || slot;
+    const { isLeft, retries } = this.#batches[this.#batchOf[at]!]!;
+    if (isLeft && !removed) retries?.remember(this.#placeOf[at]!);
   }
 
   /** Frees all slots from `first` on. Lower slots are used first. */

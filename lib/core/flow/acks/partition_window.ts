@@ -52,7 +52,7 @@ export class PartitionWindow {
   ownFrom = 0n;
   /** True if a producer of fresh events has drawn the partition. Its offset is not committed. */
   isFresh = false;
-  /** For fresh events: the latest `RetryScope` of the partition, and the first number in it. */
+  /** For fresh events: the latest work in the `RetryScope` of the partition, and the first number in it. */
   retryScope: { readonly id: number; readonly from: bigint } | undefined;
   /** True while a commit of the offset is in flight. */
   committing = false;

@@ -22,6 +22,7 @@ import type { ProducerTraits } from "../../../../proto/messages/common.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import type { Records } from "../record_buffer.ts";
 import type { Pipelines, SourceEntry } from "../pipelines/pipelines.ts";
+import type { Scope } from "./retry_scope.ts";
 import { isOversized } from "./large_batches.ts";
 import { Retries } from "./retries.ts";
 import type { Source, Sources } from "./sources.ts";
@@ -62,8 +63,8 @@ export interface AdmissionInputs {
 interface Allowance {
   readonly source: Source | undefined;
   readonly entries: readonly SourceEntry[];
-  /** The id of its `RetryScope`. */
-  readonly scope: number;
+  /** Undefined without a source. */
+  readonly scope: Readonly<Scope> | undefined;
   /** Why all records of the source are refused. None if they are not. */
   readonly refusal: Rejection;
   room: number;
@@ -103,7 +104,7 @@ export function admit(
       if (allowance === undefined) {
         allowance = allowanceOf(inputs, sourceId, batch);
         allowances.set(sourceId, allowance);
-        retries?.scopes.set(sourceId, allowance.scope);
+        if (allowance.scope) retries?.scopes.set(sourceId, allowance.scope);
       }
     }
     const { source, room } = allowance!;
@@ -120,7 +121,7 @@ export function admit(
       continue;
     }
     const low = sequenceLows[place]!, high = sequenceHighs[place]!;
-    if (window.isFresh) retries?.noteFresh(window, place, allowance!.scope);
+    if (window.isFresh) retries?.noteFresh(window, place, allowance!.scope!);
     let found = window.admit(low, high, tracker.nextSlot);
     const isUsed = found === settledRecord;
     if (isUsed && mayBeNew(inputs, window, batch, place, retries)) {
@@ -250,7 +251,7 @@ function allowanceOf(
   const room = source === undefined || refusal !== Rejection.None
     ? 0
     : budget.recordsNow(source.account);
-  const scope = source?.retryScope.idFor(entries) ?? 0;
+  const scope = source?.retryScope.of(entries);
   return { source, entries, scope, refusal, room, fresh: 0, copies: 0 };
 }
 

@@ -6,7 +6,8 @@
  *   0 s   attempt 1 enters the pipeline in slot 5, and the index gets its key
  *   2 s   attempt 2 finds slot 5 with the same content, and shares its ack
  *   3.5 s slot 5 is settled. No caller waits, so its digest is remembered
- *   4 s   attempt 3 finds the digest, and is answered at once
+ *   4 s   attempt 3 finds the digest, and is answered at once. That ack ends the memory
+ *   9 s   the shop pushes "order-17" on purpose, and it is delivered
  *
  * A `SourceClient` has got the ack itself. It sends attempt 3 under the number of attempt 1, which is then the proof.
  */
@@ -29,6 +30,7 @@ import {
 } from "../acks/partition_window.ts";
 import { SlotIndex } from "../acks/slot_index.ts";
 import { progressName } from "./progress_name.ts";
+import type { Scope } from "./retry_scope.ts";
 
 /** Records in flight with one key and different contents that a retry is compared with. The retry of an older one is delivered. */
 const sameKeyRecordsMax = 8;
@@ -50,13 +52,15 @@ export class RetryTables {
 export class Retries implements RetriedRecords {
   /** False if no record has an idempotency key. */
   readonly hasKeys: boolean;
-  /** The ids of the records' `RetryScope`, by source. */
-  readonly scopes: Map<string, number> = new Map();
+  /** The scopes in which the records have arrived, by source. */
+  readonly scopes: Map<string, Readonly<Scope>> = new Map();
   readonly #hasOldNumbers: boolean;
   readonly #tables: RetryTables;
   readonly #batch: InboundBatch;
   readonly #pipelineId: string;
   readonly #mayBeSettled: boolean;
+  /** The settled records whose outcome this batch has fetched. It can have one of them twice. */
+  #fetched: Set<string> | undefined;
 
   /** `pipelineId` is the one pipeline that gets the records, or empty. */
   constructor(tables: RetryTables, batch: InboundBatch, pipelineId: string) {
@@ -69,19 +73,23 @@ export class Retries implements RetriedRecords {
   }
 
   /** Call this before the window of a fresh partition admits a record. */
-  noteFresh(window: PartitionWindow, place: number, scope: number): void {
-    if (window.retryScope?.id === scope || this.#hasOldNumbers) return;
+  noteFresh(
+    window: PartitionWindow,
+    place: number,
+    { work }: Readonly<Scope>,
+  ): void {
+    if (window.retryScope?.id === work || this.#hasOldNumbers) return;
     const sequence = this.#batch.ids.sequence(place);
     const next = window.last + 1n;
-    window.retryScope = { id: scope, from: sequence > next ? sequence : next };
+    window.retryScope = { id: work, from: sequence > next ? sequence : next };
   }
 
-  /** True if the settled number of a fresh event can be from an earlier scope. */
+  /** True if the settled number of a fresh event can be from an earlier scope or work. */
   mayBeOutdated({ retryScope }: PartitionWindow, place: number): boolean {
     if (!this.#hasOldNumbers) return false;
     const { ids } = this.#batch;
     return retryScope === undefined ||
-      retryScope.id !== this.scopes.get(ids.sourceIds[place]!) ||
+      retryScope.id !== this.#scopeOf(place).work ||
       ids.sequence(place) < retryScope.from;
   }
 
@@ -96,7 +104,7 @@ export class Retries implements RetriedRecords {
       const first = slot && this.#sameRecordFrom(slot, tracker, place);
       if (first !== 0) return first;
     }
-    if (this.#isSettled(place, hash)) return settledRecord;
+    if (this.#fetchSettled(place, hash)) return settledRecord;
     if (hash !== 0) this.#tables.inFlight.add(tracker.nextSlot, hash);
     return newRecord;
   }
@@ -107,7 +115,7 @@ export class Retries implements RetriedRecords {
 
   remember(place: number): void {
     this.#tables.hashes.add(this.#batch.view.idempotencyHash(place));
-    this.#tables.digests.add(this.digestOf(place));
+    this.#tables.digests.add(this.#settledKey(place));
   }
 
   rememberSettled(): void {
@@ -123,8 +131,7 @@ export class Retries implements RetriedRecords {
     const number = key.length > 0
       ? ""
       : `${ids.partitions[place]}/${ids.sequence(place)}`;
-    const source = ids.sourceIds[place]!;
-    const scope = `${this.scopes.get(source)}`;
+    const scope = `${this.#scopeOf(place).id}`;
     return retryDigest(
       [scope, number, view.recordTypes[place]!],
       [key, view.key(place), view.payload(place), view.eventTime(place)],
@@ -132,10 +139,24 @@ export class Retries implements RetriedRecords {
     );
   }
 
-  #isSettled(place: number, hash: number): boolean {
+  #scopeOf(place: number): Readonly<Scope> {
+    return this.scopes.get(this.#batch.ids.sourceIds[place]!)!;
+  }
+
+  /** A `SourceClient` knows which of its callers had an ack. So its retry has an old number, and only that number finds it again. */
+  #settledKey(place: number): string {
+    const number = this.#hasOldNumbers ? this.#batch.ids.sequence(place) : "";
+    return `${this.#scopeOf(place).work} ${number} ${this.digestOf(place)}`;
+  }
+
+  #fetchSettled(place: number, hash: number): boolean {
     const { hashes, digests } = this.#tables;
-    return this.#mayBeSettled && hashes.has(hash) &&
-      digests.has(this.digestOf(place));
+    if (!this.#mayBeSettled || !hashes.has(hash)) return false;
+    const key = this.#settledKey(place);
+    if (!digests.has(key)) return this.#fetched?.has(key) ?? false;
+    if (!this.#hasOldNumbers) digests.delete(key);
+    (this.#fetched ??= new Set()).add(key);
+    return true;
   }
 
   #sameRecordFrom(from: number, tracker: AckTracker, place: number): number {

@@ -17,9 +17,10 @@ import type {
   SourceEntry,
   TakenSource,
 } from "../pipelines/pipelines.ts";
+import type { CompiledPipeline } from "../../topology/types.ts";
 import { partitionStarts } from "./partition_starts.ts";
 import { RetryTables } from "./retries.ts";
-import { RetryScope } from "./retry_scope.ts";
+import { changesWork, RetryScope } from "./retry_scope.ts";
 
 /** Further partitions, as a share of `partitionsTrackedMax`, for sources that have few and that a pipeline takes. */
 const partitionReserveShare = 1 / 8;
@@ -76,6 +77,8 @@ export class Sources {
   }> = new Set();
   /** The windows of fresh partitions, with the time at which each was last in use. */
   readonly #fresh: Map<PartitionWindow, number> = new Map();
+  /** The latest configuration of each pipeline, also of a paused one. */
+  readonly #configs: Map<string, CompiledPipeline["config"]> = new Map();
   #windows = 0;
   #lastEvictionMs = -Infinity;
 
@@ -294,7 +297,22 @@ export class Sources {
     }
   }
 
+  /** Call this with each version of a pipeline. */
+  noteVersion({ id, config }: CompiledPipeline): void {
+    const before = this.#configs.get(id);
+    this.#configs.set(id, config);
+    if (before && changesWork(before, config)) this.forgetSettled(id);
+  }
+
+  /** As `RetryScope.endWork`, for all sources. */
+  forgetSettled(pipelineId: string): void {
+    for (const { retryScope } of this.#byId.values()) {
+      retryScope.endWork(pipelineId);
+    }
+  }
+
   forgetRetries(pipelineId: string): void {
+    this.#configs.delete(pipelineId);
     for (const { retryScope } of this.#byId.values()) {
       retryScope.pipelineDeleted(pipelineId);
     }

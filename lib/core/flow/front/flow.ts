@@ -30,6 +30,7 @@ import {
   reportOf,
   withStoppedStages,
 } from "./flow_report.ts";
+import { StageHolds } from "./stage_holds.ts";
 import { stageErrorsOf } from "../stages/stage_errors.ts";
 import { OffsetCommitter } from "../acks/offset_committer.ts";
 import { endCrossedWaits } from "../pipelines/crossed_waits.ts";
@@ -67,6 +68,7 @@ export class Flow implements AsyncDisposable {
   readonly repairer: Repairer;
   readonly replayer: Replayer;
   readonly crowding: Crowding;
+  readonly stageHolds: StageHolds;
   readonly #context: FlowContext;
   readonly #sources: Sources;
   readonly #pipelines: Pipelines;
@@ -119,6 +121,7 @@ export class Flow implements AsyncDisposable {
       pipelines: this.#pipelines,
       sessions: this.#sessions,
     });
+    this.stageHolds = new StageHolds(this.#pipelines, this.#context.flushAcks);
     this.#host = this.#sessionHost("");
     this.#cancelTick = this.#tickLater();
   }
@@ -191,6 +194,7 @@ export class Flow implements AsyncDisposable {
    * finish them, they move to the new one.
    */
   setPipeline(pipeline: CompiledPipeline): void {
+    this.#sources.noteVersion(pipeline);
     this.#flushAcks(() => this.#pipelines.set(pipeline));
   }
 
@@ -285,6 +289,11 @@ export class Flow implements AsyncDisposable {
     this.#sources.forgetRetries(pipelineId);
   }
 
+  /** Lets the resend of a settled record pass this pipeline again, or each pipeline for an empty id. */
+  forgetSettled(pipelineId: string): void {
+    this.#sources.forgetSettled(pipelineId);
+  }
+
   /** The recent errors of a stage, and the record that it is stuck on. */
   stageErrors(
     pipelineId: string,
@@ -377,39 +386,9 @@ export class Flow implements AsyncDisposable {
     return this.#committer.commitOf(sourceId);
   }
 
-  /** These stages begin no new batch, and all others go on. */
-  holdStages(pipelineId: string, stageIds: ReadonlySet<string>): void {
-    for (const stage of this.#pipelines.get(pipelineId)?.stages ?? []) {
-      const wasHeld = stage.isHeld;
-      stage.isHeld = stageIds.has(stage.settings.id);
-      if (wasHeld && !stage.isHeld) stage.wake();
-    }
-    this.#flushAcks();
-  }
-
-  /** A stage begins no new batch if a record has been in its queue for so long. The stages behind it still take its results. */
-  holdBacklogs(ageMs: number): void {
-    for (const stage of this.#pipelines.stages) {
-      stage.isHeld ||= stage.queuedMs >= ageMs;
-    }
-  }
-
-  /** True while a stage that works has a call in flight. */
-  get hasCalls(): boolean {
-    return this.#pipelines.stages.some(({ busy, trouble }) => busy && !trouble);
-  }
-
   /** Like `commitOffsets`, for all sources. */
   async commitAll(): Promise<void> {
     await this.#committer.commitAll();
-  }
-
-  /** True if no call is in flight, and only held stages have records. */
-  isAtRest(pipelineId: string): boolean {
-    const stages = this.#pipelines.get(pipelineId)?.stages ?? [];
-    return stages.every(({ busy, isHeld, buffered }) =>
-      !busy && (isHeld || buffered === 0)
-    );
   }
 
   /** From now on, no stage waits for a full batch. */

@@ -164,6 +164,11 @@ export class HostedSource implements LocalSource {
     this.#tellPort("forgetRetries");
   }
 
+  /** As `forgetRetries`, only for the requests that are settled. */
+  forgetSettled(): void {
+    this.#tellPort("forgetSettled");
+  }
+
   /** Waits for the last acks of the pulls, then stops the connector. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
@@ -172,7 +177,13 @@ export class HostedSource implements LocalSource {
   }
 
   /** A driver that fails has no senders. */
-  #tellPort(name: "dismissSenders" | "refuseSenders" | "forgetRetries"): void {
+  #tellPort(
+    name:
+      | "dismissSenders"
+      | "refuseSenders"
+      | "forgetRetries"
+      | "forgetSettled",
+  ): void {
     if (this.partitions !== "local") return;
     const call = { signal: this.#closing.signal, timeoutMs: undefined };
     this.#connector.call(name, undefined, call).catch(() => {});

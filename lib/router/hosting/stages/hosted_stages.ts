@@ -32,6 +32,7 @@ import type {
   ServiceSelection,
   SourceStage,
 } from "../../../core/topology/types.ts";
+import { changesWork } from "../../../core/flow/admission/retry_scope.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
 import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
@@ -106,6 +107,9 @@ export class HostedStages {
     if (before && changesOnlyPolicies(before, pipeline)) {
       keepProcesses(before, pipeline);
     }
+    if (before && changesWork(before.config, pipeline.config)) {
+      this.forgetSettled(pipelineId);
+    }
     const isHere = ({ id }: { readonly id: string }): boolean =>
       !this.#placement?.isElsewhere(pipelineId, id);
     const stages = withLetterSink(pipeline).filter(isHere);
@@ -138,6 +142,15 @@ export class HostedStages {
       called.worksBetweenWrites = true;
       // A run must first see the target as the last run has left it.
       if (!this.#host.local) (called.work as HostedSink).open();
+    }
+  }
+
+  /** As in `Flow`, for the ports. */
+  forgetSettled(pipelineId: string): void {
+    for (const source of this.#sources.values()) {
+      if ([source.stage.pipelineId, ""].includes(pipelineId)) {
+        source.forgetSettled();
+      }
     }
   }
 

@@ -89,7 +89,9 @@ export class Deliveries {
   readonly deliver: Deliver = (records, request, isJsonLines = false) => {
     if (!this.#isOpen) return Promise.reject(notTaken());
     if (records.length === 0) return Promise.resolve([]);
-    if (request && this.retries.isSettled(request)) return Promise.resolve([]);
+    if (request && this.retries.fetchSettled(request)) {
+      return Promise.resolve([]);
+    }
     if (this.#isRefusing) return Promise.reject(bufferFull());
     const joined = request && this.retries.join(request);
     if (joined) return joined;

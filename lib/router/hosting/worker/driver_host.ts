@@ -368,7 +368,11 @@ export class DriverHost implements DriverCalls {
   }
 
   forgetRetries(): void {
-    this.#reads?.forgetRetries();
+    this.#reads?.retries?.forgetAll();
+  }
+
+  forgetSettled(): void {
+    this.#reads?.retries?.forgetSettled();
   }
 
   async read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void> {

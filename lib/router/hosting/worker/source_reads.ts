@@ -171,8 +171,9 @@ export class SourceReads {
     this.#deliveries?.refuseUntilAck();
   }
 
-  forgetRetries(): void {
-    this.#deliveries?.retries.forgetAll();
+  /** Undefined for a source without a port. */
+  get retries(): Deliveries["retries"] | undefined {
+    return this.#deliveries?.retries;
   }
 
   async read(request: Request, signal: AbortSignal): Promise<void> {

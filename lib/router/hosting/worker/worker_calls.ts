@@ -235,6 +235,8 @@ export interface DriverCalls {
   refuseSenders(): void;
   /** After a restore, no request to a port is the retry of an earlier one. */
   forgetRetries(): void;
+  /** The same only for the requests that are settled. */
+  forgetSettled(): void;
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;

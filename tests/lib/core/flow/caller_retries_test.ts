@@ -111,3 +111,34 @@ Deno.test("Flow rejects the rest of a series that has met a pause, and takes oth
   assertEquals(source.outcomes(1), ["Rejected", "Accepted"]);
   world.flow.close();
 });
+
+Deno.test("Flow joins a retry across an edit, and forgets only what was settled before the edit", () => {
+  const world = slowWorld();
+  const leave = (fields: Fields) => {
+    const source = world.source();
+    source.session.traits = {};
+    source.push([fields]);
+    source.session.close();
+  };
+  const edit = (id: string) => {
+    const pipeline = straight(), { config } = pipeline;
+    const stages = config.stages.map((it) => ({ ...it, name: id }));
+    world.flow.setPipeline({ ...pipeline, config: { ...config, stages } });
+  };
+  const delivered = () => {
+    world.time.pass(5_000);
+    return world.sequencesOf("archive").flat();
+  };
+  leave(attempt(1));
+  edit("second");
+  leave(attempt(2));
+  assertEquals(delivered(), [1]);
+  leave(attempt(3));
+  assertEquals(delivered(), [1]);
+  leave(attempt(4));
+  assertEquals(delivered(), [1, 4]);
+  edit("third");
+  leave(attempt(5));
+  assertEquals(delivered(), [1, 4, 5]);
+  world.flow.close();
+});

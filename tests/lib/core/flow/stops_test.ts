@@ -67,7 +67,7 @@ Deno.test("a stop lets no later change pass an update that a function with hosts
   const world = new FlowWorld();
   const pipeline = through("transform");
   world.serve("enrich", (records) => {
-    world.flow.holdStages(pipeline.id, new Set(["enrich"]));
+    world.flow.stageHolds.holdStages(pipeline.id, new Set(["enrich"]));
     const kept = records.filter(({ id }) => id.sequenceNumber !== 1n);
     const outputs = new ByteWriter().raw(batchCodec.encode({ records: kept }));
     return { bytes: endAnswer(outputs, records.length, [[0, 0]]).slice() };

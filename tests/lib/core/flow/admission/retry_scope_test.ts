@@ -3,18 +3,17 @@ import { RetryScope } from "../../../../../lib/core/flow/admission/retry_scope.t
 
 Deno.test("a scope outlasts a pause and a delete, and ends with a new pipeline", () => {
   const scope = new RetryScope();
-  let last: number | undefined;
+  let last: object | undefined;
   const changesFor = (...ids: string[]) => {
     const before = last;
-    last = scope.idFor(ids.map((id) => ({ run: { pipeline: { id } } })));
+    last = scope.of(ids.map((id) => ({ run: { pipeline: { id } } })));
     return last !== before;
   };
   changesFor("a", "b");
-  assertEquals([changesFor("a"), changesFor(), changesFor("b", "a")], [
-    false,
-    false,
-    false,
-  ]);
+  assertEquals(
+    [changesFor("a"), changesFor(), changesFor("b", "a")],
+    [false, false, false],
+  );
   scope.pipelineDeleted("b");
   assertEquals([changesFor("a"), changesFor("a", "b")], [false, true]);
   scope.end();
