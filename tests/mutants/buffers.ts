@@ -133,8 +133,8 @@ export const bufferMutants: readonly Mutant[] = [
     name: "buffer takes a record with other metadata for a repeat",
     edits: [{
       file: "lib/connectors/shared/buffer/unpacker.ts",
-      from: "if (isContent(reader, tag)) {",
-      to: "if (tag === payloadTag) {",
+      from: "isContent(reader, tag)) {",
+      to: "tag === payloadTag) {",
     }],
     job: "lib/connectors/shared/buffer/unpacker",
   },

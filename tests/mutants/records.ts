@@ -846,11 +846,11 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name: "resets: a buffer drops what its source sends after a reset",
   job: "integration/buffer/resets",
-  filter: "after each reset",
+  filter: "at the reset",
   edits: [{
     file: "lib/connectors/shared/buffer/unpacker.ts",
-    from: "let checksum = mark | 0;",
-    to: "let checksum = mark & 0;",
+    from: "let checksum = seed | 0;",
+    to: "let checksum = seed & 0;",
   }],
 }, {
   name: "resets: a buffer drops a resend after a restore",
@@ -867,17 +867,26 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "in flight",
   edits: [{
     file: "lib/core/flow/calls/reset_mark.ts",
-    from: "      : ownMark;\n",
-    to: "      : latestReset(sourceId);\n",
+    from: "!known.getOrInsertComputed(window, isPresent)",
+    to: "false",
   }],
 }, {
-  name: "resets: a record gets the mark of another source in its write",
+  name: "resets: a buffer drops what a producer sends after its ack",
   job: "integration/buffer/resets",
-  filter: "came together",
+  filter: "after its ack",
   edits: [{
-    file: "lib/core/flow/stages/stage_workers.ts",
-    from: "positions.subarray(0, marked.count)",
-    to: "positions",
+    file: "lib/core/flow/calls/reset_mark.ts",
+    from: "if (origin.hasSender) return batch.ownMark;",
+    to: "",
+  }],
+}, {
+  name: "resets: a buffer takes two events of one write for the same",
+  job: "integration/buffer/resets",
+  filter: "after its ack",
+  edits: [{
+    file: "lib/connectors/shared/buffer/unpacker.ts",
+    from: "hasWriteMark(message);",
+    to: "false;",
   }],
 }, {
   name:

@@ -39,6 +39,9 @@ export function seriesOf(batchId: string): number | undefined {
   return Number.isNaN(series) ? undefined : series;
 }
 
+/** A mark from here on belongs to one write. A lower one is the number of a reset or a restore. */
+export const writeMarkMin = 2 ** 32;
+
 /** The id of a write to a buffer. `mark` is that of `firstMarked`. */
 export function withResetMark(batchId: string, mark: number): string {
   return mark === 0 ? batchId : `${batchId}~reset${mark}`;

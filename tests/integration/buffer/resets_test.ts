@@ -1,14 +1,13 @@
 /**
- * Goal: a buffer takes no record for a repeat that its source sends again after a reset or a restore.
+ * Goal: a buffer takes no record for a repeat that its source sends again on purpose.
  * Method: sinks that keep each repeat. A last record shows that nothing more comes.
  */
 import { assertEquals } from "@std/assert";
-import { RegistryClient, ServiceType, SourceClient } from "@conveyor/grpc";
-import { freshPartitionMin } from "../../../lib/core/limits.ts";
+import { SourceClient } from "@conveyor/grpc";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { TwoSinks } from "../../fixtures/routers/two_sinks.ts";
-import { pushRaw, statuses } from "../../fixtures/services/raw_push.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { pushRaw, statuses } from "../../fixtures/services/raw_push.ts";
 
 const buffer = { disk: {} };
 
@@ -23,29 +22,6 @@ async function send(router: EmbeddedRouter, ...orders: number[]) {
   await source.push(
     orders.map((n) => ({ id: { idempotencyKey: `order-${n}` }, json: { n } })),
   );
-}
-
-let partition = freshPartitionMin;
-
-/** A new producer sends one batch of fresh events, each with its source id. */
-async function sendBatch(
-  router: EmbeddedRouter,
-  ...orders: [sourceId: string, n: number][]
-) {
-  const traits = { freshPartition: ++partition };
-  const records = orders.map(([sourceId, n]) => ({
-    id: {
-      sourceId,
-      partition,
-      sequenceNumber: BigInt(n),
-      idempotencyKey: Uint8Array.of(n),
-    },
-    payload: new TextEncoder().encode(JSON.stringify({ n })),
-  }));
-  const acks = await pushRaw(router.url, [
-    { producerId: `${partition}`, traits, batch: { records } },
-  ]);
-  assertEquals(statuses(acks), { Accepted: orders.length });
 }
 
 /** A producer sends the orders from 1 to `last` of its log. */
@@ -63,7 +39,7 @@ async function sendLog(router: EmbeddedRouter, last: number) {
   await source.resumePositions();
 }
 
-Deno.test("a buffer delivers a producer's log again after each reset, and still drops a retry", async () => {
+Deno.test("a buffer delivers a producer's log again after each reset", async () => {
   await using router = await EmbeddedRouter.start();
   await using shop = await TwoSinks.start(router, "shop");
   await shop.apply({ source: "orders" }, { buffer });
@@ -72,7 +48,6 @@ Deno.test("a buffer delivers a producer's log again after each reset, and still 
     await run(router, "offsets reset orders --to earliest --yes");
     await sendLog(router, last);
   }
-  await send(router, 5);
   await send(router, 5, 6);
   const [mail] = await shop.mended(6);
   assertEquals(mail, [1, 2, 1, 2, 3, 1, 2, 3, 4, 5, 6]);
@@ -113,24 +88,28 @@ Deno.test("a buffer delivers a file again whose records were in flight at the re
   assertEquals(mail, [1, 2, 1, 2, 3]);
 });
 
-Deno.test("a buffer drops a retry whose first attempt came together with a record of a reset source", async () => {
+Deno.test("a buffer delivers what a producer sends after its ack, as a pipeline without one does", async () => {
   await using router = await EmbeddedRouter.start();
   await using shop = await TwoSinks.start(router, "shop");
-  await using registry = await RegistryClient.connect(router.url);
-  const serviceType = ServiceType.Source;
-  for (const serviceId of ["east", "west"]) {
-    await registry.register({
-      identity: { serviceId, name: "orders", serviceType },
-      heartbeatInterval: { seconds: 600n, nanos: 0 },
-    });
-  }
   await shop.apply({ source: "orders" }, { buffer });
-  await sendLog(router, 1);
-  await run(router, "offsets reset orders --to earliest --yes");
-  // The other two records queue behind the write of the first one.
-  await sendBatch(router, ["east", 2], ["west", 3], ["orders", 4]);
-  await sendBatch(router, ["west", 3], ["west", 5]);
-  await sendBatch(router, ["orders", 4], ["orders", 6]);
+  await send(router, 1);
+  await send(router, 1, 2);
+  // A job counts from 1 in each run.
+  for (const n of [3, 4, 3]) {
+    const records = [{
+      id: { sourceId: "orders", sequenceNumber: 1n },
+      payload: new TextEncoder().encode(JSON.stringify({ n })),
+    }];
+    const acks = await pushRaw(router.url, [{ batch: { records } }]);
+    assertEquals(statuses(acks), { Accepted: 1 });
+  }
+  await using source = await SourceClient.connect(router.url, "orders");
+  await source.push([1n, 2n].map((seconds) => ({
+    id: { idempotencyKey: "door" },
+    json: { n: 5 },
+    eventTime: { seconds, nanos: 0 },
+  })));
+  await send(router, 6);
   const [mail] = await shop.mended(6);
-  assertEquals(mail, [1, 2, 3, 4, 5, 6]);
+  assertEquals(mail, [1, 1, 2, 3, 4, 3, 5, 5, 6]);
 });

@@ -1,6 +1,6 @@
 /**
  * The stored form of both buffers. A message is a serialized RecordBatch with records of one partition.
- * Its `batch_id` is the reset mark of its write, and is absent without one. It comes first.
+ * Its `batch_id` is the mark of its write (see `firstMarked`), and is absent without one. It comes first.
  * Later versions must read these messages and choose the same partitions.
  */
 import { FieldReader, varintSize } from "../../../../proto/field_reader.ts";
@@ -8,7 +8,10 @@ import { RecordView } from "../../../../proto/record_view.ts";
 import { WireError } from "../../../../proto/wire.ts";
 import { takeBytes } from "../../../base/byte_pool.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
-import { resetMarkIn } from "../../../core/records/batch_marks.ts";
+import {
+  resetMarkIn,
+  writeMarkMin,
+} from "../../../core/records/batch_marks.ts";
 import type { BatchView } from "../../../core/records/batch_view.ts";
 import { ByteWriter } from "../../../core/records/byte_writer.ts";
 import { hashOfNames } from "../../../core/flow/lineage.ts";
@@ -38,7 +41,7 @@ export function* pack(
 ): Generator<Packed> {
   const { starts, ends } = batch.records, mark = markOf(batch);
   for (let from = 0, to = 0; from < share.length; from = to) {
-    let size = mark === "" ? 0 : 2 + mark.length;
+    let size = sizeOfMark(mark);
     for (; to < share.length && to - from < bufferMessageRecords; to++) {
       const length = ends[share[to]!]! - starts[share[to]!]!;
       const larger = size + 1 + varintSize(length) + length;
@@ -50,6 +53,17 @@ export function* pack(
   }
 }
 
+function sizeOfMark(mark: string): number {
+  return mark === "" ? 0 : 2 + mark.length;
+}
+
+/** True if the mark of a sound message belongs to one write. */
+export function hasWriteMark(message: Uint8Array): boolean {
+  if (message[0] !== markTag) return false;
+  const digits = decoder.decode(message.subarray(2, 2 + message[1]!));
+  return Number(digits) >= writeMarkMin;
+}
+
 function markOf({ bytes }: BatchView): string {
   const reader = new FieldReader(bytes);
   if (bytes[0] !== markTag || !reader.next(markTag)) return "";
@@ -58,7 +72,7 @@ function markOf({ bytes }: BatchView): string {
   );
 }
 
-/** Records that follow each other are not copied. */
+/** Records that follow each other are not copied, or at once behind a mark. */
 function joined(
   { bytes, view, records: { starts, ends } }: BatchView,
   indexes: readonly number[],
@@ -67,11 +81,12 @@ function joined(
 ): Uint8Array {
   const first = indexes[0]!, end = ends[indexes.at(-1)!]!;
   const start = starts[first]! - varintSize(ends[first]! - starts[first]!) - 1;
-  if (mark === "" && end - start === size && bytes[start] === recordTag) {
-    return bytes.subarray(start, end);
-  }
+  const isWhole = end - start === size - sizeOfMark(mark) &&
+    bytes[start] === recordTag;
+  if (mark === "" && isWhole) return bytes.subarray(start, end);
   const out = new ByteWriter(takeBytes(size));
   if (mark !== "") out.byte(markTag).byte(mark.length).text(mark);
+  if (isWhole) return out.range(view, start, end).written;
   for (const i of indexes) {
     out.byte(recordTag).varint(ends[i]! - starts[i]!)
       .range(view, starts[i]!, ends[i]!);

@@ -7,7 +7,7 @@ import type { BatchBuilder } from "../../../core/records/batch_builder.ts";
 import { BatchView } from "../../../core/records/batch_view.ts";
 import type { BufferOptions } from "../contract/definition.ts";
 import { bufferRepeatKeys } from "./limits.ts";
-import { idTag, markTag, recordTag } from "./messages.ts";
+import { hasWriteMark, idTag, markTag, recordTag } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
 
 /** The fields of a Record. The reader gives a record a new id and a new ingestion time. */
@@ -46,8 +46,15 @@ export class Unpacker {
     const mark = message[0] === markTag
       ? crc32cIn(reader.view, 0, 2 + message[1]!)
       : 0;
+    const isOfWrite = hasWriteMark(message);
     for (let i = 0; reader.next(recordTag); i++) {
-      if (!this.#append(batch, reader, i < from, atMs, mark)) continue;
+      // The repeat of a write has the same bytes. Other records of that write differ at least in their numbers.
+      const seed = isOfWrite
+        ? mark + crc32cIn(reader.view, reader.pos, reader.valueEnd)
+        : mark;
+      if (!this.#append(batch, reader, i < from, atMs, seed, isOfWrite)) {
+        continue;
+      }
       indexes.push(i);
       if (withIds) batch.add({ metadata: idMetadata(withIds.id(i)) });
       else batch.end();
@@ -55,21 +62,22 @@ export class Unpacker {
     return indexes;
   }
 
-  /** Reads one record, and appends its parts unless it is settled or a repeat. */
+  /** Reads one record, and appends its parts unless it is settled or a repeat. With `isWhole`, `seed` covers its content. */
   #append(
     batch: BatchBuilder,
     reader: FieldReader,
     isSettled: boolean,
     atMs: number,
-    mark: number,
+    seed: number,
+    isWhole: boolean,
   ): boolean {
     const { view, valueEnd: end } = reader, { fields } = batch;
     const fieldsBefore = fields.length;
     let once = 0, onceEnd = 0;
     let key = 0, keyEnd = 0;
     let payload = 0, payloadEnd = 0;
-    // A sum does not depend on the order of the metadata. With another reset mark, a record is no repeat.
-    let checksum = mark | 0;
+    // A sum does not depend on the order of the metadata. With another mark, a record is no repeat.
+    let checksum = seed | 0;
     while (reader.pos < end) {
       const start = reader.pos;
       const tag = reader.field();
@@ -85,7 +93,7 @@ export class Unpacker {
       }
       if (tag === keyTag) ({ pos: key, valueEnd: keyEnd } = reader);
       if (tag === payloadTag) ({ pos: payload, valueEnd: payloadEnd } = reader);
-      if (isContent(reader, tag)) {
+      if (!isWhole && isContent(reader, tag)) {
         checksum = checksum + crc32cIn(view, start, reader.valueEnd) | 0;
       }
       reader.skipValue(tag);

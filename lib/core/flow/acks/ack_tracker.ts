@@ -165,8 +165,8 @@ export class AckTracker implements EntryOwner {
     return this.#windowOf[slot];
   }
 
-  restoredAtOf(slot: number): number {
-    return this.#batches[this.#batchOf[slot]!]!.restoredAt;
+  batchOf(slot: number): InboundBatch {
+    return this.#batches[this.#batchOf[slot]!]!;
   }
 
   rewoundOf(slot: number): InboundBatch["rewound"] {

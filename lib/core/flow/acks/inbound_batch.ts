@@ -93,7 +93,7 @@ export interface FreshRanges {
 
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `restoredAt`, `rewound` and `passages`. */
+/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `hasSender`, `restoredAt`, `rewound` and `passages`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -121,6 +121,8 @@ export class InboundBatch {
   checksums: "computed" | Uint32Array | undefined;
   /** Defined if a caller can send the records again under other numbers. */
   retries: RetriedRecords | undefined;
+  /** True if a producer has pushed the records, or has sent them to a port. */
+  hasSender = false;
   /** As in the OffsetPort, when the batch came from its source. */
   restoredAt = 0;
   rewound: Rewound | undefined;

@@ -53,6 +53,8 @@ export class LaneBatch {
   refused = 0;
   /** True once a record was unclear. Records with equal ids then go in separate calls. */
   wasUnclear = false;
+  /** As in `firstMarked`. 0 until the records are first written to a buffer. */
+  ownMark = 0;
   /** Set once a transform before a mirror has dropped a record. */
   dropped: DroppedChanges | undefined;
   /** Time of each record's first failure, by position, in ms since the epoch. */
@@ -371,7 +373,7 @@ export class LaneBatch {
     // An array that is cut to no length loses its memory, and `clear` gives a map a new one.
     while (this.buffers.length > 0) this.buffers.pop()!.release();
     if (this.#outputs.length > 0) this.#clearOutputs();
-    this.#next = this.count = 0;
+    this.#next = this.count = this.ownMark = 0;
     if (this.failures.size > 0) this.failures.clear();
     this.refused = 0;
     this.wasUnclear = false;

@@ -63,7 +63,7 @@ export function workersOf(stage: LaneStage): Workers {
     case "sink":
       return serve(stage, "sink", (batch, positions, instance) => {
         const marked = settings.id.endsWith(writerSuffix)
-          ? firstMarked(context, batch.slotsOf(positions))
+          ? firstMarked(context, batch, batch.slotsOf(positions))
           : undefined;
         return new SinkCall(
           stage.settings as typeof settings,

@@ -36,3 +36,20 @@ Deno.test("a retry is dropped, also with another trace and order of its metadata
   const metadata = { traceparent: "2", query: "tenant=a", path: "/" };
   assertEquals([isKept({}), isKept({ metadata })], [false, false]);
 });
+
+Deno.test("of records with the mark of a write, only the repeat of that write is dropped", () => {
+  const unpacker = new Unpacker({ partitions: 1 } as never);
+  const keptOf = (mark: number, ...records: object[]) => {
+    const message = batchCodec.encode({
+      batchId: `${2 ** 32 + mark}`,
+      records,
+    });
+    return unpacker.addNew(new BatchBuilder(), message, 0, 0);
+  };
+  const other = { ...first, id: { idempotencyKey: bytesOf("order-8") } };
+  assertEquals(keptOf(0, first), [0]);
+  assertEquals(keptOf(0, first, other), [1]);
+  assertEquals(keptOf(2, first, other), [0, 1]);
+  const later = { ...first, eventTime: { seconds: 1n } };
+  assertEquals(keptOf(2, later), [0]);
+});

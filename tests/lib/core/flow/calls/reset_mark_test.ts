@@ -9,12 +9,15 @@ const records = {
   fresh: { account: { sourceId: "shop" }, partition: 2 ** 30, epoch: 0 },
   inFlight: { account: { sourceId: "shop" }, partition: 0, epoch: 0 },
   unrestored: { account: { sourceId: "bank" }, partition: 0, epoch: 0 },
+  pushed: { account: { sourceId: "bank" }, partition: 1, epoch: 0 },
   letter: undefined,
 };
 
 let draws = 0;
 
-function marked(...names: (keyof typeof records)[]) {
+const marked = (...names) => markedIn({ ownMark: 0 }, ...names);
+
+function markedIn(batch, ...names: (keyof typeof records)[]) {
   const offsets = {
     committed: (id: string, partition: number) =>
       id === "shop" && partition === 0 ? { epoch: 41 } : undefined,
@@ -24,11 +27,14 @@ function marked(...names: (keyof typeof records)[]) {
   const context = {
     tracker: {
       windowOf: (slot: number) => records[names[slot]!],
-      restoredAtOf: (slot: number) => names[slot] === "unrestored" ? 0 : 7,
+      batchOf: (slot: number) => ({
+        restoredAt: names[slot] === "unrestored" ? 0 : 7,
+        hasSender: names[slot] === "pushed",
+      }),
     },
     ports: { offsets, random: () => ++draws / 100 },
   } as unknown as FlowContext;
-  return firstMarked(context, Uint32Array.from(names.keys()));
+  return firstMarked(context, batch, Uint32Array.from(names.keys()));
 }
 
 Deno.test("a write has the latest reset of its source as its mark", () => {
@@ -51,4 +57,12 @@ Deno.test("a write of records from before a reset or a restore has a mark of its
   ];
   assertEquals(writes.map(({ count }) => count), [2, 2, 2]);
   assertEquals(new Set([0, 41, ...writes.map(({ mark }) => mark)]).size, 5);
+});
+
+Deno.test("pushed records have the mark of their write, also in its retry", () => {
+  const batch = { ownMark: 0 };
+  const { count, mark } = markedIn(batch, "pushed", "pushed", "inFlight");
+  assertEquals([count, markedIn(batch, "pushed").mark], [2, mark]);
+  const others = [marked("pushed"), markedIn(batch, "inFlight")];
+  assertEquals(new Set([0, mark, ...others.map((it) => it.mark)]).size, 4);
 });
