@@ -3,7 +3,12 @@
  * Method: a sink that keeps each repeat holds the first attempt until its caller has left.
  */
 import { assertEquals, assertRejects } from "@std/assert";
-import { BackupClient, Sidecar, SourceClient } from "@conveyor/grpc";
+import {
+  AdminClient,
+  BackupClient,
+  Sidecar,
+  SourceClient,
+} from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import {
@@ -225,4 +230,45 @@ Deno.test("a resend is delivered after its dead letter is discarded", async () =
   shop.book.blockedBy = undefined;
   await send('{"n":1}');
   assertEquals(shop.book.got, [2, 1]);
+});
+
+Deno.test("the filtered events of a call are delivered, if the call fails after the filter is mended", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  const apply = (expression: string) =>
+    router.apply(JSON.stringify({
+      id: "shop",
+      enabled: true,
+      stages: [
+        { id: "in", source: "numbers" },
+        { id: "book", sink: { url: shop.book.url } },
+      ],
+      edges: [{
+        from_stage: "in",
+        to_stage: "book",
+        condition: { expression },
+      }],
+    }));
+  await apply("record.json.n > 1");
+  const hold = Promise.withResolvers<void>();
+  shop.book.beforeAnswer = () => hold.promise;
+  const events = [1, 2].map((n) => ({
+    text: `{"n":${n}}`,
+    idempotencyKey: `${n}`,
+  }));
+  const first = await eventCaller(router.url);
+  const failed = assertRejects(() => first.push(events));
+  await shop.book.gets(2);
+  await apply("true");
+  await first[Symbol.asyncDispose]();
+  await failed;
+  await using second = await eventCaller(router.url);
+  await using admin = await AdminClient.connect(router.url);
+  const pushed = second.push(events);
+  await until(async () =>
+    (await admin.metrics()).conveyor_records_joined_total > 0
+  );
+  hold.resolve();
+  await pushed;
+  assertEquals(shop.book.got.toSorted(), [1, 2]);
 });

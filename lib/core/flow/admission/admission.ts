@@ -104,7 +104,7 @@ export function admit(
       if (allowance === undefined) {
         allowance = allowanceOf(inputs, sourceId, batch);
         allowances.set(sourceId, allowance);
-        if (allowance.scope) retries?.scopes.set(sourceId, allowance.scope);
+        if (allowance.scope) retries?.arrivesIn(sourceId, allowance.scope);
       }
     }
     const { source, room } = allowance!;
@@ -144,7 +144,11 @@ export function admit(
       );
       allowance!.room--;
       allowance!.fresh++;
-    } else known(inputs, allowance!, window, found, batch, place);
+      continue;
+    }
+    // After a broken connection, a client fetches the outcome by the number.
+    if (found === settledRecord) retries?.fetchSettled(place);
+    known(inputs, allowance!, window, found, batch, place);
   }
   return admittedOf(inputs, allowances, batch, slots);
 }

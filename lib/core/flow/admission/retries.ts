@@ -52,8 +52,9 @@ export class RetryTables {
 export class Retries implements RetriedRecords {
   /** False if no record has an idempotency key. */
   readonly hasKeys: boolean;
-  /** The scopes in which the records have arrived, by source. */
-  readonly scopes: Map<string, Readonly<Scope>> = new Map();
+  /** By source: the scope in which the records have arrived, and its work at that time. */
+  readonly #arrivals: Map<string, { scope: Readonly<Scope>; work: number }> =
+    new Map();
   readonly #hasOldNumbers: boolean;
   readonly #tables: RetryTables;
   readonly #batch: InboundBatch;
@@ -70,6 +71,10 @@ export class Retries implements RetriedRecords {
     this.hasKeys = !batch.view.hasBareIds;
     this.#hasOldNumbers = hasOldNumbers(batch.batchId);
     this.#mayBeSettled = tables.digests.prune() && tables.hashes.prune();
+  }
+
+  arrivesIn(sourceId: string, scope: Readonly<Scope>): void {
+    this.#arrivals.set(sourceId, { scope, work: scope.work });
   }
 
   /** Call this before the window of a fresh partition admits a record. */
@@ -104,7 +109,7 @@ export class Retries implements RetriedRecords {
       const first = slot && this.#sameRecordFrom(slot, tracker, place);
       if (first !== 0) return first;
     }
-    if (this.#fetchSettled(place, hash)) return settledRecord;
+    if (this.fetchSettled(place)) return settledRecord;
     if (hash !== 0) this.#tables.inFlight.add(tracker.nextSlot, hash);
     return newRecord;
   }
@@ -118,7 +123,9 @@ export class Retries implements RetriedRecords {
     this.#tables.digests.add(this.#settledKey(place));
   }
 
+  /** A record can have been settled at any time since its arrival. So it counts only if the work is still the same. */
   rememberSettled(): void {
+    if (this.#arrivals.values().some((it) => it.work !== it.scope.work)) return;
     for (const [place, outcome] of this.#batch.outcomes.entries()) {
       if (outcome === Outcome.Accepted) this.remember(place);
     }
@@ -140,7 +147,7 @@ export class Retries implements RetriedRecords {
   }
 
   #scopeOf(place: number): Readonly<Scope> {
-    return this.scopes.get(this.#batch.ids.sourceIds[place]!)!;
+    return this.#arrivals.get(this.#batch.ids.sourceIds[place]!)!.scope;
   }
 
   /** A `SourceClient` knows which of its callers had an ack. So its retry has an old number, and only that number finds it again. */
@@ -149,9 +156,11 @@ export class Retries implements RetriedRecords {
     return `${this.#scopeOf(place).work} ${number} ${this.digestOf(place)}`;
   }
 
-  #fetchSettled(place: number, hash: number): boolean {
+  /** True if the record was settled after its caller had left. The present caller gets that ack, so the record is forgotten. */
+  fetchSettled(place: number): boolean {
     const { hashes, digests } = this.#tables;
-    if (!this.#mayBeSettled || !hashes.has(hash)) return false;
+    if (!this.#mayBeSettled) return false;
+    if (!hashes.has(this.#batch.view.idempotencyHash(place))) return false;
     const key = this.#settledKey(place);
     if (!digests.has(key)) return this.#fetched?.has(key) ?? false;
     if (!this.#hasOldNumbers) digests.delete(key);

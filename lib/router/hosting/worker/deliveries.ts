@@ -156,6 +156,7 @@ export class Deliveries {
         this.#unsettled.delete(offset + i);
         this.#isRefusing = false;
         if (reason) delivery.reasons.push(reason);
+        if (delivery.open) delivery.open.hasSettled = true;
         if (--delivery.unsettled > 0) continue;
         this.#bytes -= delivery.bytes;
         this.#arrivals.answered();

@@ -17,6 +17,8 @@ export interface OpenRequest {
   readonly identity: string;
   /** True if the sender of its latest attempt has left, or has got an error. */
   isLeft: boolean;
+  /** True once one of its records is settled. */
+  hasSettled?: true;
   readonly retries: PromiseWithResolvers<Reasons>[];
   /** The answer to its latest retry. */
   latest?: PromiseWithResolvers<Reasons>;
@@ -84,7 +86,11 @@ export class RequestRetries {
     this.forgetSettled();
   }
 
+  /** The flow joins the other records of a request that is partly settled. */
   forgetSettled(): void {
+    for (const open of this.#open.values()) {
+      if (open.hasSettled) this.forget(open);
+    }
     this.#settled = new LeftKeys(systemClock);
   }
 

@@ -142,3 +142,17 @@ Deno.test("Flow joins a retry across an edit, and forgets only what was settled 
   assertEquals(delivered(), [1, 4, 5]);
   world.flow.close();
 });
+
+Deno.test("Flow forgets a record whose client has fetched the ack by its number", () => {
+  const world = slowWorld();
+  for (const [at, sequenceNumber] of [1, 1, 2].entries()) {
+    const source = world.source();
+    source.session.traits = { findsNumbers: true };
+    source.push([attempt(sequenceNumber)]);
+    if (at === 0) source.session.close();
+    world.time.pass(5_000);
+    source.session.close();
+  }
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2]);
+  world.flow.close();
+});

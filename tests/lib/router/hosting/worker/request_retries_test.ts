@@ -23,3 +23,22 @@ Deno.test("Deliveries takes the records of a request once, if its sender leaves 
   const ends = (await Promise.allSettled(later)).map(({ status }) => status);
   assertEquals(ends, ["fulfilled", "rejected", "rejected"]);
 });
+
+Deno.test("after an edit, Deliveries takes a request again if some of its records were settled", async () => {
+  const deliveries = new Deliveries(0n, new AbortController().signal);
+  const records = [
+    { payload: Uint8Array.of(1) },
+    { payload: Uint8Array.of(2) },
+  ];
+  const send = (identity: string) =>
+    deliveries.deliver(records, { identity, onLeft: () => {} });
+  const answers = [send("partly"), send("waits")];
+  const { first } = (await deliveries.next())!;
+  deliveries.settle(first, [0, 1]);
+  deliveries.retries.forgetSettled();
+  answers.push(send("partly"), send("waits"));
+  assertEquals((await deliveries.next())!.batch.count, 2);
+  deliveries.settle(first, [1, 6]);
+  await Promise.all(answers);
+  deliveries.close();
+});
