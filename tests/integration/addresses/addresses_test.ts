@@ -265,7 +265,7 @@ Deno.test("the grants of the router apply to an address, and apply warns of a se
   await assertRejects(
     () => apply({ url: store.url }),
     ConveyorError,
-    `--connector-hosts=127.0.0.1:${store.port}`,
+    `--connector-hosts=127.0.0.2,127.0.0.1:${store.port}`,
   );
   const url = `http://127.0.0.2:${store.port}`;
   await assertRejects(
