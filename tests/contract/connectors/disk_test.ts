@@ -78,7 +78,7 @@ accept({
       outage: outageOf(trial),
       read: () => trial.receiver.rows,
       lags: true,
-      repeats: "dropped",
+      repeats: "kept",
       bad: {
         record: { payload: new Uint8Array(2_100_000) },
         reason: /half of "max_bytes"/,

@@ -92,7 +92,7 @@ accept({
       ...placeOf(server, name, 4),
       read: () => receiver.rows,
       lags: true,
-      repeats: "dropped",
+      repeats: "kept",
       bad: {
         record: { payload: new Uint8Array(300_000) },
         reason: /max_payload/,
