@@ -111,15 +111,19 @@ export class RegistryClient extends Client {
     // The router answers after the drain or its timeout.
     const timeoutMs = options.timeoutMs ??
       (graceful ? drainMs + callTimeoutMs : callTimeoutMs);
-    const { pendingRecords } = await this.call(methods.deregister, {
-      serviceId: requiredString("serviceId", serviceId),
-      registrationId: requiredString("registrationId", registrationId),
-      graceful,
-      drainTimeout: {
-        seconds: BigInt(Math.trunc(drainMs / 1_000)),
-        nanos: Math.trunc(drainMs % 1_000) * 1_000_000,
+    const { pendingRecords } = await this.call(
+      methods.deregister,
+      {
+        serviceId: requiredString("serviceId", serviceId),
+        registrationId: requiredString("registrationId", registrationId),
+        graceful,
+        drainTimeout: {
+          seconds: BigInt(Math.trunc(drainMs / 1_000)),
+          nanos: Math.trunc(drainMs % 1_000) * 1_000_000,
+        },
       },
-    }, { ...call, timeoutMs });
+      { ...call, timeoutMs },
+    );
     return pendingRecords;
   }
 
@@ -215,10 +219,14 @@ export class RegistryClient extends Client {
     graceful = false,
     options?: CallOptions,
   ): Promise<void> {
-    await this.call(methods.leaveGroup, {
-      serviceId: requiredString("serviceId", serviceId),
-      groupId: requiredString("groupId", groupId),
-      graceful,
-    }, { timeoutMs: callTimeoutMs, ...options });
+    await this.call(
+      methods.leaveGroup,
+      {
+        serviceId: requiredString("serviceId", serviceId),
+        groupId: requiredString("groupId", groupId),
+        graceful,
+      },
+      { timeoutMs: callTimeoutMs, ...options },
+    );
   }
 }

@@ -56,10 +56,11 @@ export class RouterPush implements PushWire {
     records: number,
     signal: AbortSignal,
   ): Promise<PushCredit> {
-    const { message } = await transport.unary(methods.requestCredits, {
-      sourceId: this.#sourceId,
-      requestedCredits: BigInt(records),
-    }, { signal });
+    const { message } = await transport.unary(
+      methods.requestCredits,
+      { sourceId: this.#sourceId, requestedCredits: BigInt(records) },
+      { signal },
+    );
     const { grantedCredits, expiresInMs } = message;
     return {
       credits: grantedCredits,

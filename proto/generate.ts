@@ -95,8 +95,8 @@ export function textsModule(): string {
 
 /** The lines of each file, by its name. */
 export const protoLines: Record<string, string[]> = ${
-    JSON.stringify(Object.fromEntries(own), null, 1)
-  };
+  JSON.stringify(Object.fromEntries(own), null, 1)
+};
 `;
 }
 

@@ -120,11 +120,13 @@ export abstract class ResultView {
   ): void {
     const { reader } = this;
     if (tag === notTriedTag) this.notTried[i] = reader.bool();
-    else {reader.skipUnknown(
+    else {
+      reader.skipUnknown(
         tag,
         tag >>> 3 === notTried ? notTried : known,
         start,
-      );}
+      );
+    }
   }
 
   #walk(end: number): void {

@@ -36,7 +36,9 @@ export function endLeftOutData(
   part = "",
 ): void {
   periods.get(log)?.sent.delete(kind + part);
-  log.debug("Data is no longer left out", {}, {
-    leftOutData: { kind, part, isOver: true },
-  });
+  log.debug(
+    "Data is no longer left out",
+    {},
+    { leftOutData: { kind, part, isOver: true } },
+  );
 }

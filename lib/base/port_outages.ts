@@ -40,9 +40,11 @@ export class PortStatus implements Disposable {
     const address = this.#address;
     const outage = `${address} accepts no connections: ${reason}`;
     setPortOutage(this, outage);
-    this.#log.error("Port accepts no connections", { address, reason }, {
-      port: { outage },
-    });
+    this.#log.error(
+      "Port accepts no connections",
+      { address, reason },
+      { port: { outage } },
+    );
   }
 
   works(): void {

@@ -33,14 +33,15 @@ const postgres: Database = {
   userTablesQuery: `${postgresTables} and not ${isOfExtension}`,
   dependentTablesQuery:
     `${postgresTables} and (${isOfExtension} or c.oid in (select inhrelid from pg_inherits))`,
-  columnsQuery: (table) =>
-    `select nspname::text as schema, pg_table_is_visible(c.oid) as visible, relname::text as table,
+  columnsQuery: (
+    table,
+  ) => `select nspname::text as schema, pg_table_is_visible(c.oid) as visible, relname::text as table,
       attname::text as column, format_type(atttypid, atttypmod) as type
     from pg_class c join pg_namespace n on n.oid = relnamespace join pg_attribute on attrelid = c.oid
     where attnum > 0 and not attisdropped and relkind in ('r', 'p', 'v', 'f')
       and nspname !~ '^(pg_|information_schema$)' ${
-      only("relname", table, "::name")
-    }
+        only("relname", table, "::name")
+      }
     order by 1, 3, attnum`,
 };
 
@@ -55,8 +56,9 @@ const mysql: Database = {
     group by table_schema, table_name order by 1 limit 1000000`,
   userTablesQuery:
     "select table_schema as `schema`, table_schema = database() as visible, table_name as `table` from information_schema.tables",
-  columnsQuery: (table) =>
-    `select table_schema as \`schema\`, table_schema = database() as visible, table_name as \`table\`,
+  columnsQuery: (
+    table,
+  ) => `select table_schema as \`schema\`, table_schema = database() as visible, table_name as \`table\`,
       column_name as \`column\`, cast(column_type as char) as type
     from information_schema.columns
     where true ${only("table_name", table?.replaceAll("\\", "\\\\"))}
@@ -71,8 +73,9 @@ const sqlite: Database = {
     from sqlite_schema t where type in ('table', 'view') and name not glob 'sqlite_*' order by 1`,
   userTablesQuery:
     `select 'main' as schema, 1 as visible, name as "table" from sqlite_schema where type = 'table'`,
-  columnsQuery: (table) =>
-    `select 'main' as schema, 1 as visible, t.name as "table", c.name as "column", c.type
+  columnsQuery: (
+    table,
+  ) => `select 'main' as schema, 1 as visible, t.name as "table", c.name as "column", c.type
     from sqlite_schema t, pragma_table_info(t.name) c
     where t.type = 'table' ${only("t.name", table)}
     order by t.name, c.cid`,

@@ -116,17 +116,21 @@ export class Registration {
   async #register(registry: RegistryClient): Promise<void> {
     const { service, serviceType, metadata, useTls, heartbeatIntervalMs } =
       this.#options;
-    const { registrationId } = await registry.register({
-      identity: { ...service, serviceType },
-      endpoint: { ...this.#endpoint, useTls: useTls ?? false },
-      metadata,
-      heartbeatInterval: durationOf(heartbeatIntervalMs),
-    }, { signal: this.#leaving.signal });
+    const { registrationId } = await registry.register(
+      {
+        identity: { ...service, serviceType },
+        endpoint: { ...this.#endpoint, useTls: useTls ?? false },
+        metadata,
+        heartbeatInterval: durationOf(heartbeatIntervalMs),
+      },
+      { signal: this.#leaving.signal },
+    );
     const { group } = this.#options;
     if (group) {
-      await registry.joinGroup({ ...group, serviceId: service.serviceId }, {
-        signal: this.#leaving.signal,
-      });
+      await registry.joinGroup(
+        { ...group, serviceId: service.serviceId },
+        { signal: this.#leaving.signal },
+      );
     }
     this.#registrationId = registrationId;
   }

@@ -140,8 +140,8 @@ async function fill(
   for (let n = 0; n < tables; n++) {
     await sql.unsafe(`create table t${n} (${columns});
       insert into t${n} select ${
-      valuesOf("id")
-    } from generate_series(1, ${rows}) id; analyze t${n}`);
+        valuesOf("id")
+      } from generate_series(1, ${rows}) id; analyze t${n}`);
   }
 }
 
@@ -154,8 +154,8 @@ async function writeBacklog({ sql }: Database): Promise<string> {
       execute format('update t%s set level = level + 1 where id = $1', (id + 3) % ${backlogTables})
         using 1 + id % ${backlogRows - 9};
       execute 'insert into t' || id % ${backlogTables} || $$ values (${
-    valuesOf("$1")
-  })$$ using id;
+        valuesOf("$1")
+      })$$ using id;
       commit;
     end loop; end $do$`);
   await sql`checkpoint`;

@@ -67,10 +67,11 @@ async function measure(name: string, shape: Case): Promise<void> {
   await using source = await database(`${name}_source`);
   await using target = await database(`${name}_target`);
   await source.sql.unsafe(
-    names.map((table) =>
-      `create table ${table} as select i as id, 0 as version, ${body} as body
-      from generate_series(1, ${rows}) i; alter table ${table} add primary key (id);`
-    ).join("") + "analyze",
+    names.map((
+      table,
+    ) => `create table ${table} as select i as id, 0 as version, ${body} as body
+      from generate_series(1, ${rows}) i; alter table ${table} add primary key (id);`)
+      .join("") + "analyze",
   );
   await using router = await HostedRouter.start();
   const { pid } = router.process;

@@ -40,10 +40,8 @@ async function arrival(count: number): Promise<void> {
   );
 }
 
-await inEach((table) =>
-  `create table ${table} (id int primary key, n int);
-  insert into ${table} select generate_series(1, ${rows}), 0`
-);
+await inEach((table) => `create table ${table} (id int primary key, n int);
+  insert into ${table} select generate_series(1, ${rows}), 0`);
 const read = { url: source.url, tables: ["public.*"], existing_rows: true };
 const copy = { brokers: kafka.addresses, mirror: true };
 await measure("apply", () =>

@@ -49,9 +49,11 @@ export class Servers implements AsyncDisposable {
       .sql`select tablename from pg_tables where schemaname = 'public'`;
     for (const { tablename } of tables) {
       const sum = `select count(*), sum(hashtext(t::text)) from ${tablename} t`;
-      assertEquals([...await target.sql.unsafe(sum)], [
-        ...await source.sql.unsafe(sum),
-      ], tablename);
+      assertEquals(
+        [...await target.sql.unsafe(sum)],
+        [...await source.sql.unsafe(sum)],
+        tablename,
+      );
     }
     return seconds;
   }

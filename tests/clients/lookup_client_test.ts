@@ -28,10 +28,10 @@ Deno.test("lookup() returns the answer for its record", async () => {
     }),
   });
   const answer = await client.lookup(recordOf(1n), ["a", "b"]);
-  assertEquals([answer.status, answer.errorMessage], [
-    LookupStatus.Found,
-    "l by a,b",
-  ]);
+  assertEquals(
+    [answer.status, answer.errorMessage],
+    [LookupStatus.Found, "l by a,b"],
+  );
 });
 
 Deno.test("lookup() fails with DATA_LOSS if the answer is for another record", async () => {

@@ -91,11 +91,10 @@ Deno.test("the error of push() has the outcomes of its settled records too", asy
     true,
     false,
   ]);
-  assertEquals([records.length, records[0].payload.length, summary.rejected], [
-    1,
-    20_000,
-    1,
-  ]);
+  assertEquals(
+    [records.length, records[0].payload.length, summary.rejected],
+    [1, 20_000, 1],
+  );
   assertEquals(stored, [1, 3]);
 });
 

@@ -46,10 +46,11 @@ Deno.test("PushLedger resolves a push when all its records are settled, in any o
   ledger.ack(first.batchId, [ack(1)]);
   assertEquals(
     (await pushed).map(({ status, error }) => [status, error]),
-    [[AckStatus.Accepted, ""], [AckStatus.Rejected, "no"], [
-      AckStatus.Duplicate,
-      "",
-    ]],
+    [
+      [AckStatus.Accepted, ""],
+      [AckStatus.Rejected, "no"],
+      [AckStatus.Duplicate, ""],
+    ],
   );
   assertEquals(ledger.isEmpty, true);
 });
@@ -165,10 +166,12 @@ Deno.test("PushLedger.tooLarge() rejects the largest record that was sent alone,
   assertEquals(ledger.tooLarge("too large"), false);
   assertEquals(
     (await pushed).map(({ status, error }) => [AckStatus[status], error]),
-    [["Rejected", "too large"], ["Accepted", ""], ["Accepted", ""], [
-      "Accepted",
-      "",
-    ]],
+    [
+      ["Rejected", "too large"],
+      ["Accepted", ""],
+      ["Accepted", ""],
+      ["Accepted", ""],
+    ],
   );
 });
 

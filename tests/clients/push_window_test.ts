@@ -3,11 +3,11 @@ import { AckWaits } from "../../clients/ack_waits.ts";
 import { PushWindow, pushWindowBytes } from "../../clients/push_window.ts";
 
 Deno.test("PushWindow waits at its records, and at its bytes", async () => {
-  const cases = [[500, 1, 40], [1, pushWindowBytes / 32, 32], [
-    1,
-    pushWindowBytes,
-    20,
-  ]] as const;
+  const cases = [
+    [500, 1, 40],
+    [1, pushWindowBytes / 32, 32],
+    [1, pushWindowBytes, 20],
+  ] as const;
   for (const [records, bytes, expected] of cases) {
     const waits = new AckWaits(), window = new PushWindow(waits);
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -15,8 +15,7 @@ const at = { address: "127.0.0.1:0", signals: false };
 const id = { sourceId: "shop", sequenceNumber: 1n };
 const text = '{ "card": "4111" }', masked = '{"card":"*"}', failed = "failed";
 
-const deep = (bytes: string) =>
-  `(function deep(v) {
+const deep = (bytes: string) => `(function deep(v) {
     if (v instanceof Uint8Array) return ${bytes};
     if (typeof v !== "object") return v;
     const made = Object.create(Object.getPrototypeOf(v));
@@ -151,9 +150,10 @@ for (const kind of ["transform", "batch transform"]) {
     // The output takes the place of another input.
     const transformBatch = (all: readonly FunctionRecord[]) =>
       Promise.resolve([body(all[1]!), null]);
-    await using server = await (isBatch
-      ? serveTransform({ transformBatch }, at)
-      : serveTransform(body, at));
+    await using server =
+      await (isBatch
+        ? serveTransform({ transformBatch }, at)
+        : serveTransform(body, at));
     await using client = await TransformClient.connect(server.url, "t");
     const other = { id: { ...id, sequenceNumber: 2n }, text: "{}" };
     const records = [...isBatch ? [other] : [], { id, text }];
@@ -161,9 +161,7 @@ for (const kind of ["transform", "batch transform"]) {
       const { results: [result] } = await client.processBatch({ records });
       return result!.errorMessage
         ? failed
-        : result!.outputRecords.map(({ text }) =>
-          text
-        );
+        : result!.outputRecords.map(({ text }) => text);
     });
   });
 }

@@ -118,10 +118,11 @@ Deno.test("calls name records that are not iterable, or not records", async () =
   const client = transforming(async function* (requests) {
     for await (const { init } of requests) if (init) yield { ready: {} };
   });
-  const cases: [unknown, string][] = [[null, "records"], [5, "records"], [
-    [null],
-    "record.id.sourceId",
-  ]];
+  const cases: [unknown, string][] = [
+    [null, "records"],
+    [5, "records"],
+    [[null], "record.id.sourceId"],
+  ];
   for (const [wrong, field] of cases) {
     const results = client.processStream(wrong as typeof records);
     const error = await rejection(

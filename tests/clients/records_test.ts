@@ -72,10 +72,10 @@ Deno.test("a batch transform changes json, and its client reads it", async () =>
   const { results } = await client.processBatch({ records: [order] });
   results.push(...await Array.fromAsync(client.processStream([order])));
   const records = results.flatMap(({ outputRecords }) => outputRecords);
-  assertEquals(records.map(({ json, text }) => [json, text]), [[6, "6"], [
-    6,
-    "6",
-  ]]);
+  assertEquals(records.map(({ json, text }) => [json, text]), [
+    [6, "6"],
+    [6, "6"],
+  ]);
   const plain: ConveyorRecord = { ...records[0]! };
   deepStrictEqual(records[0], plain);
 });

@@ -51,9 +51,10 @@ Deno.test("writeBatch() fails with DATA_LOSS if results are missing, unless it r
     writeBatch: () => ({ status: WriteStatus.Success }),
   });
   await rejection(client.writeBatch({ records }), Code.DataLoss);
-  const { status } = await client.writeBatch({ records }, {
-    requireAck: false,
-  });
+  const { status } = await client.writeBatch(
+    { records },
+    { requireAck: false },
+  );
   assertEquals(status, WriteStatus.Success);
 });
 

@@ -48,12 +48,13 @@ testOrSkip(
       });
 
       await using router = await HostedRouter.start({ package: `${copy}/` });
-      await t.step("refuses a loop and a wrong edge by their facts", () =>
-        assertChecks(router));
+      await t.step(
+        "refuses a loop and a wrong edge by their facts",
+        () => assertChecks(router),
+      );
       await t.step(
         "shows the lag, and the cursor in words",
-        () =>
-          assertProgress(router),
+        () => assertProgress(router),
       );
     }),
 );

@@ -55,11 +55,10 @@ function opening(test: Test): void {
     assertEquals(store.incarnation, 1);
     assertEquals(store.logBytes, 0);
     const { view } = store;
-    assertEquals([view.firstIndex(), view.lastIndex(), view.term(0)], [
-      1,
-      0,
-      0,
-    ]);
+    assertEquals(
+      [view.firstIndex(), view.lastIndex(), view.term(0)],
+      [1, 0, 0],
+    );
     assertEquals(view.initialState(), {
       hardState: noState,
       confState: confOf(),
@@ -81,11 +80,10 @@ function opening(test: Test): void {
         confState: confOf(1, 2, 3),
         applied: 1,
       });
-      assertEquals([view.firstIndex(), view.lastIndex(), view.term(1)], [
-        2,
-        1,
-        1,
-      ]);
+      assertEquals(
+        [view.firstIndex(), view.lastIndex(), view.term(1)],
+        [2, 1, 1],
+      );
       const manifest = decodeManifest(view.snapshot()!.data);
       assertEquals([manifest.index, manifest.term, manifest.chunks], [1, 1, 2]);
       assertEquals(await contentOf(store, manifest), [...first.chunks]);
@@ -95,10 +93,10 @@ function opening(test: Test): void {
   test("open() refuses the disk of another node or cluster", async (disk) => {
     await (await disk.open(identity)).close();
     for (
-      const other of [{ clusterId: "test", nodeId: 2 }, {
-        clusterId: "prod",
-        nodeId: 1,
-      }]
+      const other of [
+        { clusterId: "test", nodeId: 2 },
+        { clusterId: "prod", nodeId: 1 },
+      ]
     ) {
       const error = await assertRejects(() => disk.open(other), StorageError);
       assertEquals(error.fault, "otherNode");
@@ -117,10 +115,11 @@ function opening(test: Test): void {
 
   test("open() refuses an invalid identity", async (disk) => {
     for (
-      const wrong of [{ clusterId: "", nodeId: 1 }, {
-        clusterId: "a",
-        nodeId: 0,
-      }, { clusterId: "a", nodeId: 1.5 }]
+      const wrong of [
+        { clusterId: "", nodeId: 1 },
+        { clusterId: "a", nodeId: 0 },
+        { clusterId: "a", nodeId: 1.5 },
+      ]
     ) {
       const error = await assertRejects(() => disk.open(wrong), ConveyorError);
       assertEquals(error.code, Code.InvalidArgument);

@@ -197,11 +197,10 @@ export function receiving(test: Test): void {
       confState: manifest.confState,
       applied: 40,
     });
-    assertEquals([view.firstIndex(), view.lastIndex(), view.term(40)], [
-      41,
-      41,
-      5,
-    ]);
+    assertEquals(
+      [view.firstIndex(), view.lastIndex(), view.term(40)],
+      [41, 41, 5],
+    );
     assertEquals(view.entries(41, 42, Infinity), [next]);
     assertEquals(store.logBytes, entriesBytes([next]));
     assertEquals(await contentOf(store, manifest), chunks);

@@ -88,9 +88,12 @@ const ofOneProcess = [
 const ofOneRouter = [...ofOneProcess, "no_leader", "other_history"].map(
   (kind) => {
     const labels = 'instance="a",team="data"';
-    return raises(`${kind} names its router`, [problem(kind, labels)], [
-      alertOfKind[kind]!,
-    ], labels);
+    return raises(
+      `${kind} names its router`,
+      [problem(kind, labels)],
+      [alertOfKind[kind]!],
+      labels,
+    );
   },
 );
 
@@ -106,49 +109,74 @@ const ofKinds = Object.entries(kinds).map(([kind, { severity }]) => {
 
 const late = [...latency("pipeline", 100), ...latency("stage", 100)];
 const ofCauses = [
-  raises("few slow records", [
-    ...latency("pipeline", 1),
-    ...latency("stage", 1),
-  ], []),
+  raises(
+    "few slow records",
+    [...latency("pipeline", 1), ...latency("stage", 1)],
+    [],
+  ),
   raises("late records", latency("pipeline", 100), ["RecordsLate"]),
   raises("a slow service", late, ["ServiceSlow"]),
-  raises("a dead router", [down("a"), problem("router_unreachable", "")], [
-    "RouterDown",
-  ]),
-  raises("a stuck pod, and one that has ended", [
-    problem("stage_waiting", `${place},job="conveyor-sidecars"`),
-    { series: 'up{job="conveyor-sidecars"}', values: "0x60" },
-  ], ["StageStuck"]),
-  raises("no majority", [down("a"), down("b"), problem("no_leader", "")], [
-    "NoLeader",
-  ]),
-  raises("routers that lose their leader one after the other", [
-    problem("no_leader", 'instance="a"'),
-    problem("no_leader", 'instance="b"', "_ 1x59"),
-  ], ["NoLeader"]),
-  raises("troubles of two clusters", [
-    down("a"),
-    problem("no_leader", 'cluster="other"'),
-  ], ["RouterDown", "NoLeader"]),
-  raises("a stuck stage with its symptoms", [
-    ...["stage_waiting", "stage_hanging"].map((kind) => problem(kind)),
-    ...["stage_slow", "records_old", "source_behind"]
-      .map((kind) => problem(kind, 'pipeline="p",stage="in"')),
-    ...late,
-  ], ["StageStuck"]),
-  raises("troubles of two pipelines", [
-    problem("stage_waiting"),
-    problem("source_behind", 'pipeline="other"'),
-  ], ["StageStuck", "SourceBehind"]),
-  raises("a restart", [
-    down("a", "1 0 0 1x57"),
-    problem("no_leader", "", "_ 1 stale"),
-    ...["stage_waiting", "source_failing", "stage_unplaced"]
-      .map((kind) => problem(kind, place, "_ 1 1 stale")),
-  ], []),
-  raises("a restart during a problem", [
-    problem("dead_letters", place, "1x20 stale 1x38"),
-  ], ["DeadLetters"]),
+  raises(
+    "a dead router",
+    [down("a"), problem("router_unreachable", "")],
+    ["RouterDown"],
+  ),
+  raises(
+    "a stuck pod, and one that has ended",
+    [problem("stage_waiting", `${place},job="conveyor-sidecars"`), {
+      series: 'up{job="conveyor-sidecars"}',
+      values: "0x60",
+    }],
+    ["StageStuck"],
+  ),
+  raises(
+    "no majority",
+    [down("a"), down("b"), problem("no_leader", "")],
+    ["NoLeader"],
+  ),
+  raises(
+    "routers that lose their leader one after the other",
+    [
+      problem("no_leader", 'instance="a"'),
+      problem("no_leader", 'instance="b"', "_ 1x59"),
+    ],
+    ["NoLeader"],
+  ),
+  raises(
+    "troubles of two clusters",
+    [down("a"), problem("no_leader", 'cluster="other"')],
+    ["RouterDown", "NoLeader"],
+  ),
+  raises(
+    "a stuck stage with its symptoms",
+    [
+      ...["stage_waiting", "stage_hanging"].map((kind) => problem(kind)),
+      ...["stage_slow", "records_old", "source_behind"]
+        .map((kind) => problem(kind, 'pipeline="p",stage="in"')),
+      ...late,
+    ],
+    ["StageStuck"],
+  ),
+  raises(
+    "troubles of two pipelines",
+    [problem("stage_waiting"), problem("source_behind", 'pipeline="other"')],
+    ["StageStuck", "SourceBehind"],
+  ),
+  raises(
+    "a restart",
+    [
+      down("a", "1 0 0 1x57"),
+      problem("no_leader", "", "_ 1 stale"),
+      ...["stage_waiting", "source_failing", "stage_unplaced"]
+        .map((kind) => problem(kind, place, "_ 1 1 stale")),
+    ],
+    [],
+  ),
+  raises(
+    "a restart during a problem",
+    [problem("dead_letters", place, "1x20 stale 1x38")],
+    ["DeadLetters"],
+  ),
 ];
 
 const promtoolMissing = await new Shell(checkout).lacks("promtool");

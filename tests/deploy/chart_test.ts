@@ -77,10 +77,11 @@ test("By default the routers need tokens, and the chart draws one for each role"
 
 test("With a Secret of the user, each rendering is the same", () => {
   for (
-    const values of [{ ...everything, tokens: { secret: "mine" } }, {
-      tokens: { secret: "mine" },
-      tls: { mode: "disabled" },
-    }, { access: { secret: "mine" } }]
+    const values of [
+      { ...everything, tokens: { secret: "mine" } },
+      { tokens: { secret: "mine" }, tls: { mode: "disabled" } },
+      { access: { secret: "mine" } },
+    ]
   ) {
     assertEquals(render(values).objects, render(values).objects);
   }

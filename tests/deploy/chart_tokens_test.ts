@@ -47,10 +47,10 @@ test("The pods of the manifests get no token and no key of the routers, nor a Se
   assertEquals(manifests.length, 2);
   for (const manifest of manifests) {
     const own = mounted(parse(manifest).spec.template.spec, "access", secrets);
-    assertEquals([own.tokens, roleOf(own.token!, tokens!)], [
-      tokens,
-      "sidecar",
-    ]);
+    assertEquals(
+      [own.tokens, roleOf(own.token!, tokens!)],
+      [tokens, "sidecar"],
+    );
     // A Secret counts with all its keys.
     const named = Object.keys(secrets).filter((name) =>
       new RegExp(`${name}(?![\\w-])`).test(manifest)

@@ -17,12 +17,15 @@ const eventsEach = 5_000;
 Deno.test("a million events whose callers leave stay within the memory limit", async () => {
   let arrived = 0;
   let hold = Promise.withResolvers<void>();
-  await using sink = await serveSink({
-    async writeBatch({ length }) {
-      arrived += length;
-      await hold.promise;
+  await using sink = await serveSink(
+    {
+      async writeBatch({ length }) {
+        arrived += length;
+        await hold.promise;
+      },
     },
-  }, { address: "127.0.0.1:0", signals: false });
+    { address: "127.0.0.1:0", signals: false },
+  );
   await using router = await HostedRouter.start({
     env: { CONVEYOR_MEMORY_LIMIT_BYTES: `${limitBytes}` },
   });
@@ -33,10 +36,11 @@ Deno.test("a million events whose callers leave stay within the memory limit", a
   const channel = await Channel.connect(router.url);
   cleanup.defer(() => channel.close());
   const push = (events: object[], signal?: AbortSignal) =>
-    channel.unary(pushService.methods.push, { sourceId: "shop", events }, {
-      signal,
-      timeoutMs: 300_000,
-    });
+    channel.unary(
+      pushService.methods.push,
+      { sourceId: "shop", events },
+      { signal, timeoutMs: 300_000 },
+    );
   for (let sent = 0; sent < 1_000_000; sent += eventsEach) {
     hold = Promise.withResolvers();
     const caller = new AbortController();

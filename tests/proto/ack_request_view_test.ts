@@ -27,11 +27,10 @@ Deno.test("AckRequestView reads the consumer, and the outcome of each record", (
     ],
   });
   const view = new AckRequestView().reset(bytes).addResponse();
-  assertEquals([view.sourceId, view.consumerId, view.count], [
-    "line/out",
-    "reader",
-    3,
-  ]);
+  assertEquals(
+    [view.sourceId, view.consumerId, view.count],
+    ["line/out", "reader", 3],
+  );
   assertEquals(view.statuses.slice(0, 3), [1, 3, 0]);
   assertEquals(view.error(1), "no room");
   const { ids } = view;

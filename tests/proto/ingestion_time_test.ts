@@ -10,13 +10,12 @@ Deno.test("setIngestionTime() leaves one time in a record, wherever it had its o
   const id = { id: { sourceId: "shop", sequenceNumber: 1 } };
   const rest = { metadata: { city: "Bern" } };
   const old = { ingestionTime: { seconds: 7, nanos: 8 } };
-  const layouts: Fields[][] = [[id, rest], [id, rest, old], [id, old, rest], [
-    old,
-    id,
-    old,
-    rest,
-    old,
-  ]];
+  const layouts: Fields[][] = [
+    [id, rest],
+    [id, rest, old],
+    [id, old, rest],
+    [old, id, old, rest, old],
+  ];
   for (const parts of layouts) {
     const record = parts.flatMap((part) => [...recordMessage.encode(part)]);
     // Records near the end of a buffer are read in another way.

@@ -20,10 +20,13 @@ function record(
 
 Deno.test("all() reads every entry, and the last of equal keys wins", () => {
   const metadata = new MetadataReader().all(
-    record(["a", "1"], ["ключ", "2"], ["a", "3"], [undefined, "4"], [
-      "empty",
-      undefined,
-    ]),
+    record(
+      ["a", "1"],
+      ["ключ", "2"],
+      ["a", "3"],
+      [undefined, "4"],
+      ["empty", undefined],
+    ),
   );
   assertEquals(
     [...metadata],
@@ -72,10 +75,14 @@ Deno.test("value() reads a length that looks like the usual layout but is not", 
 Deno.test("value() reads the usual layout of entries", () => {
   const long = "x".repeat(200);
   for (
-    const [key, value] of [["a", "1"], ["a", ""], ["", "1"], ["a", long], [
-      long,
-      "1",
-    ], ["ключ", "é"]] as const
+    const [key, value] of [
+      ["a", "1"],
+      ["a", ""],
+      ["", "1"],
+      ["a", long],
+      [long, "1"],
+      ["ключ", "é"],
+    ] as const
   ) {
     const reader = new FieldReader(
       new WireWriter().uint32(0x2a).fork().uint32(0x0a).string(key)

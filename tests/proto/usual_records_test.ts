@@ -49,13 +49,15 @@ function recordWith(id: Fields, recordType = "order.created"): Uint8Array {
 }
 
 Deno.test("the loops read numbers and names of every usual length", () => {
-  const ids: Fields[] = [{ idempotencyKey: Uint8Array.of(255, 1) }, {
-    sourceId: "größe",
-  }];
+  const ids: Fields[] = [
+    { idempotencyKey: Uint8Array.of(255, 1) },
+    { sourceId: "größe" },
+  ];
   for (let bits = 1n; bits < 64n; bits++) {
-    ids.push({ sequenceNumber: 2n ** bits - 1n }, {
-      sequenceNumber: 2n ** (bits - 1n),
-    });
+    ids.push(
+      { sequenceNumber: 2n ** bits - 1n },
+      { sequenceNumber: 2n ** (bits - 1n) },
+    );
     ids.push({ sourceId: "s".repeat(Number(bits)) });
   }
   for (let bits = 0; bits < 32; bits++) {

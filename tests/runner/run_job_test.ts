@@ -15,10 +15,10 @@ Deno.test(
         `${folder}/log`,
         0.05,
       );
-      assertEquals([passed, output], [
-        false,
-        "\nThe job was killed after 0.05 s",
-      ]);
+      assertEquals(
+        [passed, output],
+        [false, "\nThe job was killed after 0.05 s"],
+      );
     }),
 );
 

@@ -224,18 +224,20 @@ Deno.test("a run of files fails if no test has run", async () => {
   repo.write("some.js", 'Deno.test("adds", () => {});');
   const program = import.meta.resolve("../run_tests.ts");
   for (
-    const [args, expected] of [["none.js", 1], ["some.js --filter rounds", 1], [
-      "none.js some.js",
-      0,
-    ]] as const
+    const [args, expected] of [
+      ["none.js", 1],
+      ["some.js --filter rounds", 1],
+      ["none.js some.js", 0],
+    ] as const
   ) {
     const { code, stderr } = await new Shell(repo.path).run(
       `deno run -A ${program} ${args}`,
     );
-    assertEquals([code, stderr.includes("No test has run")], [
-      expected,
-      expected === 1,
-    ], stderr);
+    assertEquals(
+      [code, stderr.includes("No test has run")],
+      [expected, expected === 1],
+      stderr,
+    );
   }
 });
 

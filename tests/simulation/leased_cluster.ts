@@ -143,11 +143,12 @@ export class LeasedCluster implements Directory {
       {
         renewLeases: (leader, all, signal) =>
           abortable(
-            network.call(process, leader.id, () =>
-              this.reach(leader.id), (target) =>
-              Promise.try(() =>
-                target.leases.renewAll(all)
-              )),
+            network.call(
+              process,
+              leader.id,
+              () => this.reach(leader.id),
+              (target) => Promise.try(() => target.leases.renewAll(all)),
+            ),
             signal,
           ),
       },

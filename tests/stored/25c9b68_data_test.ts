@@ -63,11 +63,10 @@ testOrSkip(
       await using nats = await NatsServer.start();
       await using redis = await RedisServer.start();
       for (
-        const [server, from, to] of [[nats, "nats", "data"], [
-          redis,
-          "redis",
-          "appendonlydir",
-        ]] as const
+        const [server, from, to] of [
+          [nats, "nats", "data"],
+          [redis, "redis", "appendonlydir"],
+        ] as const
       ) {
         await server.kill();
         await Deno.remove(`${server.folder}/${to}`, { recursive: true });

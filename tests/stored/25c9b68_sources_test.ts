@@ -69,10 +69,13 @@ testOrSkip(
         }
         return { file: { ...options, path: `${folder}/${i}-*` } };
       });
-      await compare(connectors, (cursor, { metadata }) =>
-        cursor.split(" ").some((bookmark) =>
-          bookmark.split(":")[3] === metadata.line
-        ));
+      await compare(
+        connectors,
+        (cursor, { metadata }) =>
+          cursor.split(" ").some((bookmark) =>
+            bookmark.split(":")[3] === metadata.line
+          ),
+      );
     }),
 );
 
@@ -156,9 +159,10 @@ testOrSkip(
     }
     await kafka.produce("odd", [lastText], place.partition);
     const topic = { brokers: [kafka.address], topic: "odd" };
-    await compare([{ kafka: topic }, {
-      kafka: { ...topic, tombstones: "skip", record_type: "größe" },
-    }], endsKey);
+    await compare([
+      { kafka: topic },
+      { kafka: { ...topic, tombstones: "skip", record_type: "größe" } },
+    ], endsKey);
   },
 );
 

@@ -48,13 +48,16 @@ async function run(
   await using router = await HostedRouter.start(version);
   await using admin = await AdminClient.connect(router.url);
   await prepare?.(admin, router);
-  await using sink = await serveSink({
-    writeBatch(records) {
-      for (const { id } of records) {
-        arrivals.push([id!.sequenceNumber, id!.idempotencyKey.toHex()]);
-      }
+  await using sink = await serveSink(
+    {
+      writeBatch(records) {
+        for (const { id } of records) {
+          arrivals.push([id!.sequenceNumber, id!.idempotencyKey.toHex()]);
+        }
+      },
     },
-  }, { address: "127.0.0.1:0", signals: false });
+    { address: "127.0.0.1:0", signals: false },
+  );
   await using registry = await RegistryClient.connect(router.url);
   await registry.register({
     identity: {
@@ -77,14 +80,14 @@ testOrSkip(
   `a waiting pipeline of release ${release} keeps its offset and its keys`,
   () =>
     withVersions(release, async ({ folder, released, present }) => {
-      await run(released, 1, (admin) =>
-        admin.createPipeline(pipeline("re:^test")));
-      const expected = await andUndo(`${folder}/data`, () =>
-        run(released, 2));
+      await run(
+        released,
+        1,
+        (admin) => admin.createPipeline(pipeline("re:^test")),
+      );
+      const expected = await andUndo(`${folder}/data`, () => run(released, 2));
       assertEquals(
-        expected.map(([number]) =>
-          number
-        ),
+        expected.map(([number]) => number),
         [2n],
       );
       assertMatch(expected[0][1], /./);

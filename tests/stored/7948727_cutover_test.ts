@@ -68,15 +68,14 @@ testOrSkip(
       await lifted.target.unsafe(shop);
       await proven.mirror();
       await sealed.mirror();
-      await made.mirror({}, {
-        lower_case: true,
-        tinyint1: "boolean",
-        time_zone: "Europe/Berlin",
-      });
-      await lifted.mirror({}, {
-        replace_rows: true,
-        foreign_keys: "at_switch",
-      });
+      await made.mirror(
+        {},
+        { lower_case: true, tinyint1: "boolean", time_zone: "Europe/Berlin" },
+      );
+      await lifted.mirror(
+        {},
+        { replace_rows: true, foreign_keys: "at_switch" },
+      );
       const [{ proof }] = await Promise.all([
         proven.defaultCutover(0, "--prepare", ...before),
         // The orphan fails the validation of its key, after the switch.
@@ -96,10 +95,10 @@ testOrSkip(
       await typed.texts(
         "create table posts (id int primary key, at timestamp(0))",
       );
-      await typed.mirror({}, {
-        tinyint1: "boolean",
-        time_zone: "Europe/Berlin",
-      });
+      await typed.mirror(
+        {},
+        { tinyint1: "boolean", time_zone: "Europe/Berlin" },
+      );
       await typed.defaultCutover(0, "--prepare");
       await using moved = await MySqlMoving.create("moved", old, from, server);
       await moved.source("create table items (id int primary key)");
@@ -151,9 +150,12 @@ testOrSkip(
         async () => {
           await sealed.target`insert into kinds values (9)`;
           await sealed.cutover(0);
-          assertEquals([...await sealed.target.unsafe(validKeys)], [{
-            conname: "of_kind",
-          }]);
+          assertEquals(
+            [...await sealed.target.unsafe(validKeys)],
+            [{
+              conname: "of_kind",
+            }],
+          );
           await sealed.source`insert into kinds values (2)`;
           assertMatch(
             (await sealed.cutover(78)).stderr,

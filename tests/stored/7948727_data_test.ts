@@ -69,10 +69,13 @@ Deno.test("a pipe is read from its start behind a cursor of release 7948727, wit
     writeFileSync(`${cwd}/pipe.yaml`, JSON.stringify(pipeline));
     const { code, stderr } = await run();
     assertMatch(stderr, /keeps no position in a pipe/);
-    assertEquals([code, linesOf(`${cwd}/out.jsonl`)], [0, [
-      '{"id":1}',
-      '{"id":2}',
-    ]]);
+    assertEquals(
+      [code, linesOf(`${cwd}/out.jsonl`)],
+      [0, [
+        '{"id":1}',
+        '{"id":2}',
+      ]],
+    );
   }));
 
 Deno.test("the notes of release 7948727 about faults", (t) =>
@@ -201,9 +204,9 @@ testOrSkip(
       rmSync(`${folder}/in.jsonl`);
       writeFileSync(`${folder}/in.jsonl`, '{"id":2}\n');
       await once(present, "load");
-      assertEquals([linesOf(`${folder}/out/ids.csv`), drafts()], [
-        ["id", "2"],
-        [],
-      ]);
+      assertEquals(
+        [linesOf(`${folder}/out/ids.csv`), drafts()],
+        [["id", "2"], []],
+      );
     }),
 );

@@ -149,17 +149,24 @@ testOrSkip(
           atTarget("select exists(table conveyor.kept_changes)"),
           [true],
         );
-        await untilEqual(router, () =>
-          Promise.try(() =>
-            query(folder, "select count(*) > 0 from _conveyor_kept_changes")
-          ).catch(String), [[1]]);
+        await untilEqual(
+          router,
+          () =>
+            Promise.try(() =>
+              query(folder, "select count(*) > 0 from _conveyor_kept_changes")
+            ).catch(String),
+          [[1]],
+        );
         assertEquals(await atTarget("table entries")(), []);
-        await untilSound(router, async () =>
-          (await said(router, "status", "notes")).includes(
-              "public.gone is no longer",
-            )
-            ? undefined
-            : "It follows the table");
+        await untilSound(
+          router,
+          async () =>
+            (await said(router, "status", "notes")).includes(
+                "public.gone is no longer",
+              )
+              ? undefined
+              : "It follows the table",
+        );
 
         // The target cannot write, so the notice of the cascade stays in the buffer.
         await locker.unsafe("begin; lock shop.kinds in share mode");
@@ -185,26 +192,31 @@ testOrSkip(
           );
           await untilEqual(
             router,
-            () =>
-              query(folder, "select count(*) from public_entries"),
+            () => query(folder, "select count(*) from public_entries"),
             [[99]],
           );
         },
       );
 
-      await t.step("keep a type that the user chose", () =>
-        untilEqual(router, atTarget("select active from flags order by id"), [
-          true,
-          false,
-        ]));
+      await t.step(
+        "keep a type that the user chose",
+        () =>
+          untilEqual(router, atTarget("select active from flags order by id"), [
+            true,
+            false,
+          ]),
+      );
 
       await t.step(
         "keep an excluded column out after its partition has moved",
         async () => {
-          await untilSound(router, async () =>
-            /archive.*"card"/.test(await said(router, "status", "notes"))
-              ? undefined
-              : "The archive does not wait");
+          await untilSound(
+            router,
+            async () =>
+              /archive.*"card"/.test(await said(router, "status", "notes"))
+                ? undefined
+                : "The archive does not wait",
+          );
           assertEquals(await atTarget("select card from archive")(), []);
         },
       );

@@ -101,9 +101,13 @@ testOrSkip(
       await untilEqual(old, () => copyPhases(old, "padded"), [
         "public.padded following",
       ]);
-      await untilEqual(old, async () =>
-        (await sql`select from pg_replication_slots where confirmed_flush_lsn is not null`)
-          .length, 2);
+      await untilEqual(
+        old,
+        async () =>
+          (await sql`select from pg_replication_slots where confirmed_flush_lsn is not null`)
+            .length,
+        2,
+      );
       await said(old, "disable", "edited", "--drain");
       await sql`insert into padded values (2, 'ab')`;
       await apply(chain("edited", { other: { source: "other" }, out }));
@@ -119,9 +123,7 @@ testOrSkip(
         every: "24h",
       };
       const days = () =>
-        linesOf(`${folder}/days.jsonl`).map((it) =>
-          JSON.parse(it).id
-        );
+        linesOf(`${folder}/days.jsonl`).map((it) => JSON.parse(it).id);
       await apply(
         chain("days", {
           read: { connector: { postgres: daily } },

@@ -79,9 +79,12 @@ testOrSkip(
         "keeps the application's writes if it is repeated",
         async () => {
           await cutover(finished);
-          assertEquals([...await finished.target`select total from orders`], [{
-            total: "99",
-          }]);
+          assertEquals(
+            [...await finished.target`select total from orders`],
+            [{
+              total: "99",
+            }],
+          );
           assertEquals(await finished.hasSlot(), false);
         },
       );

@@ -68,14 +68,17 @@ testOrSkip(
         await router.apply(JSON.stringify({
           id: "shop",
           enabled: true,
-          stages: [{ id: "read", connector: { postgres } }, {
-            id: "copy",
-            connector: target.connector,
-          }],
+          stages: [
+            { id: "read", connector: { postgres } },
+            { id: "copy", connector: target.connector },
+          ],
           edges: ["read -> copy"],
         }));
-        await untilEqual(router, () =>
-          copyPhases(router, "shop"), tables.map(following));
+        await untilEqual(
+          router,
+          () => copyPhases(router, "shop"),
+          tables.map(following),
+        );
       }
       await sql.unsafe(
         `alter table users rename password to digest; alter table staff rename pin to code;
@@ -85,11 +88,7 @@ testOrSkip(
       await sql`insert into notes values (2)`;
       await shows(router, "notes", "id", "1", "2");
       const logs = (text: string) =>
-        until(() =>
-          router.process.lines.some((line) =>
-            line.includes(text)
-          )
-        );
+        until(() => router.process.lines.some((line) => line.includes(text)));
       await logs("users is left out");
       await logs("staff is left out: it was migrated");
       await shows(router, "guests", "n", "3");

@@ -96,18 +96,23 @@ export const sourceCommands: readonly Command[] = [
     name: "offsets reset",
     words: ["SOURCE"],
     help: "reset the offsets of a source: its records are processed again",
-    flags: [partition, {
-      name: "to",
-      value: "N|TIME|earliest",
-      required: true,
-      help:
-        "number of the next record, a time such as 2026-01-31T08:00:00Z, or the beginning",
-    }, {
-      name: "only",
-      value: "SINK",
-      repeated: true,
-      help: "send settled records only to these sinks, and new ones to all",
-    }, { name: "yes", help: "confirm that records will be delivered again" }],
+    flags: [
+      partition,
+      {
+        name: "to",
+        value: "N|TIME|earliest",
+        required: true,
+        help:
+          "number of the next record, a time such as 2026-01-31T08:00:00Z, or the beginning",
+      },
+      {
+        name: "only",
+        value: "SINK",
+        repeated: true,
+        help: "send settled records only to these sinks, and new ones to all",
+      },
+      { name: "yes", help: "confirm that records will be delivered again" },
+    ],
     run: late("./commands/sources/offsets", "reset"),
   },
   {

@@ -89,9 +89,10 @@ export class ClickHouse implements Disposable {
 
   /** Returns the rows of a query, which can use `{database:String}` and `{table:String}`. */
   async select<Row>(query: string): Promise<readonly Row[]> {
-    const text = await this.#run({ query: `${query} FORMAT JSONEachRow` }, {
-      body: new Uint8Array(0),
-    });
+    const text = await this.#run(
+      { query: `${query} FORMAT JSONEachRow` },
+      { body: new Uint8Array(0) },
+    );
     return text.split("\n").filter(Boolean).map((line) => JSON.parse(line));
   }
 
@@ -113,11 +114,14 @@ export class ClickHouse implements Disposable {
     const mark = `$r${crypto.randomUUID().replaceAll("-", "")}$`;
     const body = new ByteWriter().text(`SELECT * FROM (${before}${mark}`)
       .raw(request.body!).text(`${mark}${after}) FORMAT Null`).written;
-    await this.#run({
-      max_query_size: `${body.length + defaultQueryBytes}`,
-      // The rows are part of the query.
-      log_queries: "0",
-    }, { ...request, body });
+    await this.#run(
+      {
+        max_query_size: `${body.length + defaultQueryBytes}`,
+        // The rows are part of the query.
+        log_queries: "0",
+      },
+      { ...request, body },
+    );
   }
 
   close(): void {

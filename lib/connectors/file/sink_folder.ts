@@ -47,9 +47,9 @@ export class SinkFolder implements FolderStore {
     this.#folder = sinkFolder(options);
     this.#stage = stage;
     this.#extension = extension ?? extensionOf(
-          sinkFormat(options),
-          fileCompression(options),
-        ) + (draftOption(options) ? draftEnding : "");
+      sinkFormat(options),
+      fileCompression(options),
+    ) + (draftOption(options) ? draftEnding : "");
     const owner = [pipelineId, stageId, `${nodeId}`, options.path ?? []].flat();
     this.#hidden = `.${digest(owner)}-`;
   }

@@ -28,10 +28,14 @@ const source: Spec<PollOptions> = {
     hasOpenRuns: true,
   }),
   // The function's own cursor can hold a secret.
-  words: wordsBy([
-    /^function:(\d{13}):$/,
-    (ms) => `after the poll of ${new Date(Number(ms)).toJSON().slice(0, 19)}Z`,
-  ], [/^function:(\d+):/, (count) => `after page ${count}`]),
+  words: wordsBy(
+    [
+      /^function:(\d{13}):$/,
+      (ms) =>
+        `after the poll of ${new Date(Number(ms)).toJSON().slice(0, 19)}Z`,
+    ],
+    [/^function:(\d+):/, (count) => `after page ${count}`],
+  ),
   startsProcesses: true,
 };
 

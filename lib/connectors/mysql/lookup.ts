@@ -117,8 +117,10 @@ class LookupSession {
     const { connection } = this, columns = this.#columns;
     const sql = keys.map((key, n) =>
       `(select ${n}, ${columns.map(({ sql }) => sql)} from ${
-        subquery(this.query, (k) =>
-          `(${this.#literal(key[k - 1], this.#kinds![k - 1]!)})`)
+        subquery(
+          this.query,
+          (k) => `(${this.#literal(key[k - 1], this.#kinds![k - 1]!)})`,
+        )
       } as q limit 2)`
     ).join(" union all ");
     const rows = await connection.call<RawRow[]>((done) =>

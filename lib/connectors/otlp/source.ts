@@ -201,24 +201,27 @@ function grpcReceiver(
       );
       for (const signal of signals) {
         const methods = { export: exportMethod(signal) };
-        server.add<Methods>({ name: serviceNames[signal], methods }, {
-          export: (request, call) => {
-            if (credentials.admits(call.metadata["authorization"]?.[0])) {
-              const accepted = accept(
-                signal,
-                request,
-                (listener) => call.signal.addEventListener("abort", listener),
+        server.add<Methods>(
+          { name: serviceNames[signal], methods },
+          {
+            export: (request, call) => {
+              if (credentials.admits(call.metadata["authorization"]?.[0])) {
+                const accepted = accept(
+                  signal,
+                  request,
+                  (listener) => call.signal.addEventListener("abort", listener),
+                );
+                releaseBytes(request);
+                return accepted.catch(refuse);
+              }
+              tally.refused("token", "familiar");
+              throw new ConveyorError(
+                Code.Unauthenticated,
+                "The bearer token is missing or wrong",
               );
-              releaseBytes(request);
-              return accepted.catch(refuse);
-            }
-            tally.refused("token", "familiar");
-            throw new ConveyorError(
-              Code.Unauthenticated,
-              "The bearer token is missing or wrong",
-            );
+            },
           },
-        });
+        );
       }
       await server.listen(listen, "listen", [withIpv6(listen)]);
     },

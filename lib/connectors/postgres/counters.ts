@@ -79,8 +79,8 @@ export async function sequencesOf(
         as given (target text, "column" text, next numeric, sequence text)
     ), steps as (
       select *, ${
-      keepsIncrement ? "seqincrement" : "sign(seqincrement)::int"
-    } as step from pg_sequence
+        keepsIncrement ? "seqincrement" : "sign(seqincrement)::int"
+      } as step from pg_sequence
     ), draws as (
       select seqrelid, attrelid, attname::text from (${drawsSql}) draws where is_number
       union select to_regclass(sequence), id, "column" from given where sequence is not null

@@ -128,8 +128,8 @@ class LookupSession {
     const [, rows] = await sql.batch([
       sql`select set_config('transaction_read_only', 'on', true),
         set_config('statement_timeout', ${
-        textParameter(sql, `${timeoutMs}`)
-      }, true)`,
+          textParameter(sql, `${timeoutMs}`)
+        }, true)`,
       this.#query(this.#statements!.rows, keys),
     ]);
     const found = new Array<Found>(keys.length).fill(undefined);
@@ -158,8 +158,8 @@ async function statementsOf(sql: Sql, query: string): Promise<Statements> {
   const parameters = await sql`
     select format_type(t.oid, -1) as type, typcategory = 'S' as "isText"
     from unnest(${
-    textParameter(sql, `{${types}}`)
-  }::oid[]) with ordinality as given (id, n)
+      textParameter(sql, `{${types}}`)
+    }::oid[]) with ordinality as given (id, n)
       join pg_type t on t.oid = id
     order by n`;
   // As in the sink, an empty cell of CSV is NULL.
@@ -176,8 +176,8 @@ async function statementsOf(sql: Sql, query: string): Promise<Statements> {
     ) as texts
     from conveyor_keys, lateral (
       select * from ${
-    subquery(query, (n) => `(conveyor_keys.conveyor_${n})`)
-  } as found limit 2
+        subquery(query, (n) => `(conveyor_keys.conveyor_${n})`)
+      } as found limit 2
     ) as conveyor_row`;
   return { keys, rows };
 }

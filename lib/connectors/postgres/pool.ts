@@ -100,8 +100,8 @@ export class PooledClient {
       ...resets.map((text) => sql.unsafe(text, [], { simple: false })),
       sql`select pg_catalog.set_config(key, value, false)
         from pg_catalog.json_each_text(${
-        textParameter(sql, JSON.stringify(Object.fromEntries(this.#atLogin)))
-      }::json)
+          textParameter(sql, JSON.stringify(Object.fromEntries(this.#atLogin)))
+        }::json)
         where pg_catalog.current_setting(key) <> value`,
     ]);
   }

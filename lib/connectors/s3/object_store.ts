@@ -57,16 +57,20 @@ export function objectStore(
     has: async (path) =>
       await found(bucket, root + path, { method: "HEAD" }) !== undefined,
     async write(path, chunks, signal) {
-      await upload(bucket, {
-        key: root + path,
-        headers: {
-          ...encryptionHeaders(options),
-          ...path.endsWith(".parquet") &&
-            { "content-type": mediaTypes.parquet },
+      await upload(
+        bucket,
+        {
+          key: root + path,
+          headers: {
+            ...encryptionHeaders(options),
+            ...path.endsWith(".parquet") &&
+              { "content-type": mediaTypes.parquet },
+          },
+          chunks,
+          partBytes: options.part_bytes ?? mergePartBytes,
         },
-        chunks,
-        partBytes: options.part_bytes ?? mergePartBytes,
-      }, { signal });
+        { signal },
+      );
     },
     discard: (path) => abortUploads(bucket, root + path, {}),
     remove: (paths) => removeAll(bucket, paths.map((path) => root + path)),
@@ -92,20 +96,24 @@ export function objectStore(
         yield* chunks;
         await look();
       }
-      const isReplaced = await upload(bucket, {
-        key: root + file.path,
-        headers: {
-          ...encryptionHeaders(options),
-          ...Object.fromEntries(kept),
-          "content-type": mediaTypes.parquet,
+      const isReplaced = await upload(
+        bucket,
+        {
+          key: root + file.path,
+          headers: {
+            ...encryptionHeaders(options),
+            ...Object.fromEntries(kept),
+            "content-type": mediaTypes.parquet,
+          },
+          chunks: checked(),
+          partBytes: options.part_bytes ??
+            (options.merge || file.size > uploadPartBytesMax
+              ? mergePartBytes
+              : Infinity),
+          replaces: file.version,
         },
-        chunks: checked(),
-        partBytes: options.part_bytes ??
-          (options.merge || file.size > uploadPartBytesMax
-            ? mergePartBytes
-            : Infinity),
-        replaces: file.version,
-      }, { signal });
+        { signal },
+      );
       if (!isReplaced) throw new FileChanged();
     },
   };
@@ -203,11 +211,10 @@ export async function removeAll(
   const body = new TextEncoder().encode(
     `<Delete><Quiet>true</Quiet>${objects}</Delete>`,
   );
-  const answer = await bucket.ask({ delete: "" }, {
-    method: "POST",
-    headers: md5Header(body),
-    body,
-  });
+  const answer = await bucket.ask(
+    { delete: "" },
+    { method: "POST", headers: md5Header(body), body },
+  );
   if (isNotImplemented(answer)) return await removeEach(bucket, keys);
   if (!answer.ok) throw s3Error(answer);
   const xml = textOf(answer), name = element(xml, "Code");

@@ -121,8 +121,11 @@ async function find(
 }
 
 function load(database: Database, { tables, pages, groups }: Write): Stored {
-  const listOf = (table: string, key: string, others: string) =>
-    `(select json_group_array(json_array(${key}, ${others})) from ${table}
+  const listOf = (
+    table: string,
+    key: string,
+    others: string,
+  ) => `(select json_group_array(json_array(${key}, ${others})) from ${table}
       where ${key} in (select value from json_each(?)))`;
   const [row] = database.all<Record<string, string | bigint>>(
     `select unixepoch() as now, ${contentColumns(tables)},

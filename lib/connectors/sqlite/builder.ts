@@ -142,8 +142,8 @@ function checkKey(
       own.map((it) => `${it} is not null`).join(" and ")
     } and not exists (
       select 1 from ${name} as parent where (${
-      referenced.map((it) => `parent.${identifier(it)}`)
-    }) = (${own})) limit 1`,
+        referenced.map((it) => `parent.${identifier(it)}`)
+      }) = (${own})) limit 1`,
   );
   if (orphan) throw new Refusal("a row refers to a row that the parent lacks");
 }

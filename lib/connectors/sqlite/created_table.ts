@@ -185,8 +185,8 @@ function conversionOf({ name, from, type }: Widening): string {
     ? `case ${value} when 1 then '${yes}' when 0 then '${no}' else ${value} end`
     : `case typeof(${value})
         when 'real' then ${numberTextFunction}(${value}, ${
-      floatScale(from.spelling)
-    })
+          floatScale(from.spelling)
+        })
         when 'blob' then '\\x' || lower(hex(${value}))
         else ${value} end`;
 }

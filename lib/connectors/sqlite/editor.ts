@@ -203,9 +203,10 @@ function foreignKeysOf(
   const texts = definitions.filter((it) => /\breferences\b/i.test(masked(it)));
   return keysOf(database, table, false).map((key, n) => {
     const text = texts[n] ?? "";
-    const deferral = (["DEFERRED", "IMMEDIATE"] as const).find((it) =>
-      masked(text).includes(`INITIALLY ${it}`)
-    ) ?? null;
+    const deferral =
+      (["DEFERRED", "IMMEDIATE"] as const).find((it) =>
+        masked(text).includes(`INITIALLY ${it}`)
+      ) ?? null;
     return keyPart(
       { ...key, name: constraintName(text), deferral },
       key.parent.name,

@@ -178,10 +178,10 @@ export class Inserts {
       const mayBeBlob = column.isBytes ||
         this.#takesBlobs(column) &&
           textIn(
-              source.bytes,
-              start,
-              Math.min(size, start + markedBlobStart.length),
-            ) === markedBlobStart;
+            source.bytes,
+            start,
+            Math.min(size, start + markedBlobStart.length),
+          ) === markedBlobStart;
       return mayBeBlob && hexBytes(text) || wellFormed(text, column);
     }
     const text = end < 0 || flags & JsonFlag.NonAscii

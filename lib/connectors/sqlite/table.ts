@@ -106,7 +106,7 @@ export function readLayout(
   }
   const isStrict = all.some(({ type }) => /^any$/i.test(type)) &&
     database.all("select 1 from pragma_table_list(?) where strict", table)
-        .length > 0;
+      .length > 0;
   const columns = all.filter(({ hidden }) => !hidden)
     .map((info) => columnOf(info, info === id, isStrict, sql));
   return {

@@ -31,7 +31,7 @@ export function joinRecords(
 ): Uint8Array {
   if (
     (sourceRecord ?? sentTo ?? onlySinks ?? checksum ?? firstError) ===
-      undefined
+    undefined
   ) {
     return record;
   }

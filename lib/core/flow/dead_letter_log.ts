@@ -33,12 +33,16 @@ export class DeadLetterLog {
     const reason = `${errorCode}: ${errorMessage}`.slice(0, 1_000);
     const others = this.#othersOf([pipelineId, stageId, reason]);
     if (others === undefined) return;
-    this.#warn("Record became a dead letter", {
-      pipeline: pipelineId,
-      stage: stageId,
-      reason,
-      ...others > 0 && { othersSinceLastLine: others },
-    }, { kind: "dead_letter", stage: stageId });
+    this.#warn(
+      "Record became a dead letter",
+      {
+        pipeline: pipelineId,
+        stage: stageId,
+        reason,
+        ...others > 0 && { othersSinceLastLine: others },
+      },
+      { kind: "dead_letter", stage: stageId },
+    );
   }
 
   /** Logs why a record is rejected for good. */

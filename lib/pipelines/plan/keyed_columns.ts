@@ -69,9 +69,8 @@ export function typesWith(
   others?: string,
 ): object {
   const named = Array.from(rules, ([name, rule]) => {
-    const isShort = Object.values(rule).filter((it) =>
-      it !== undefined
-    ).length === 1;
+    const isShort =
+      Object.values(rule).filter((it) => it !== undefined).length === 1;
     return [name, isShort ? rule.type : rule];
   });
   return Object.fromEntries([...named, [otherColumns, others]]);

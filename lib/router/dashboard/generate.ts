@@ -48,8 +48,8 @@ export const pageFilesDigest = "${await pageDigest()}";
 
 /** The files of the page by path. */
 export const pageFiles: Readonly<Record<string, { type: string; text: string }>> = ${
-      JSON.stringify(files, undefined, 2)
-    };
+  JSON.stringify(files, undefined, 2)
+};
 `,
   );
 }

@@ -21,13 +21,16 @@ export function passingRecords(
   mayRead: () => boolean,
 ): ReadableStream<Uint8Array> {
   const left = new AbortController();
-  const answers = tails.tail({
-    where: "",
-    pipelineId: query.text("pipeline"),
-    stageId: query.text("stage"),
-    recordsPerSecond: passingPerSecond,
-    thisRouterOnly: false,
-  }, { ...context, signal: AbortSignal.any([context.signal, left.signal]) });
+  const answers = tails.tail(
+    {
+      where: "",
+      pipelineId: query.text("pipeline"),
+      stageId: query.text("stage"),
+      recordsPerSecond: passingPerSecond,
+      thisRouterOnly: false,
+    },
+    { ...context, signal: AbortSignal.any([context.signal, left.signal]) },
+  );
   const cancel = async (): Promise<void> => {
     // A tail that waits for a record returns only after its signal.
     left.abort();

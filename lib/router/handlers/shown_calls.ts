@@ -188,26 +188,27 @@ export function shownOffsets(
   replicated: ReplicatedState,
   handler: CheckpointHandler,
 ): Pick<CheckpointHandler, keyof CheckpointHandler> {
-  const bySource = <Request extends { readonly sourceId: string }, Answer>(
-    method: (request: Request, call: CallContext) => Answer | Promise<Answer>,
-    isReset = false,
-  ) =>
-  async (request: Request, call: CallContext): Promise<Answer> => {
-    if (!request.sourceId.includes("/")) return await method(request, call);
-    const { pipelines } = await replicated.upToDate(call.signal);
-    const sourceId = meantSource(pipelines, request.sourceId, isReset);
-    try {
-      return await method({ ...request, sourceId }, call);
-    } catch (cause) {
-      const isRenamed = sourceId !== request.sourceId;
-      if (!isRenamed || !(cause instanceof ConveyorError)) throw cause;
-      const { code, message, details } = cause;
-      const shown = message.split(quote(sourceId)).join(
-        quote(request.sourceId),
-      );
-      throw new ConveyorError(code, shown, { details, cause });
-    }
-  };
+  const bySource =
+    <Request extends { readonly sourceId: string }, Answer>(
+      method: (request: Request, call: CallContext) => Answer | Promise<Answer>,
+      isReset = false,
+    ) =>
+    async (request: Request, call: CallContext): Promise<Answer> => {
+      if (!request.sourceId.includes("/")) return await method(request, call);
+      const { pipelines } = await replicated.upToDate(call.signal);
+      const sourceId = meantSource(pipelines, request.sourceId, isReset);
+      try {
+        return await method({ ...request, sourceId }, call);
+      } catch (cause) {
+        const isRenamed = sourceId !== request.sourceId;
+        if (!isRenamed || !(cause instanceof ConveyorError)) throw cause;
+        const { code, message, details } = cause;
+        const shown = message.split(quote(sourceId)).join(
+          quote(request.sourceId),
+        );
+        throw new ConveyorError(code, shown, { details, cause });
+      }
+    };
   return {
     ...handler,
     getSourceOffset: bySource(handler.getSourceOffset),

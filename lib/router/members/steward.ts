@@ -222,9 +222,8 @@ export class Steward {
     const { metadata, seat, keptBy } = this.#parts;
     const { commit, voters, peers } = metadata.status();
     return this.#present.map(({ id, address }) => {
-      const { match = 0, recentActive = false } = peers.find((peer) =>
-        peer.id === id
-      ) ?? {};
+      const { match = 0, recentActive = false } =
+        peers.find((peer) => peer.id === id) ?? {};
       const awayMs = recentActive ? 0 : this.#awayMs.get(id) ?? 0;
       return {
         id,

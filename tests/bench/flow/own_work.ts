@@ -82,20 +82,23 @@ export async function doOwnWork(): Promise<void> {
   let writes = 0;
   let acked = 0;
   let goOn: () => void = () => {};
-  const flow = new Flow({
-    clock: systemClock,
-    scheduler: systemScheduler,
-    random: systemRandom,
-    services: {
-      // deno-lint-ignore no-explicit-any
-      pick: ({ kind }): any => kind === "transform" ? transform : sink,
-      source: () => undefined,
+  const flow = new Flow(
+    {
+      clock: systemClock,
+      scheduler: systemScheduler,
+      random: systemRandom,
+      services: {
+        // deno-lint-ignore no-explicit-any
+        pick: ({ kind }): any => kind === "transform" ? transform : sink,
+        source: () => undefined,
+      },
+      deadLetters: { put: ({ length }) => Promise.resolve(length) },
+      // The answers of the ports are used again, so nothing is released.
+      release: () => {},
+      offsets: { committed: () => undefined, commit: () => Promise.resolve() },
     },
-    deadLetters: { put: ({ length }) => Promise.resolve(length) },
-    // The answers of the ports are used again, so nothing is released.
-    release: () => {},
-    offsets: { committed: () => undefined, commit: () => Promise.resolve() },
-  }, { creditWindowRecords: 1_000_000 });
+    { creditWindowRecords: 1_000_000 },
+  );
   const transform = {
     id: "t",
     port: { call: () => Promise.resolve(transformed[transforms++]!) },

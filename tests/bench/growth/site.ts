@@ -92,8 +92,10 @@ export class Site extends AsyncDisposableStack {
     const used = await this.cpuSeconds(() =>
       Promise.all([
         pause(1_000 * this.seconds),
-        ...Array.from({ length: count }, (_, n) =>
-          pause(1_000 * n / perSecond).then(() => work(n))),
+        ...Array.from(
+          { length: count },
+          (_, n) => pause(1_000 * n / perSecond).then(() => work(n)),
+        ),
       ])
     );
     return 100 * used / this.seconds;

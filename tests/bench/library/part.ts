@@ -33,10 +33,10 @@ export function tripOf(number: number): Trip {
     km: number % 40 + 0.5,
     shared: number % 4 === 0,
     began: "2026-07-14T08:30:00Z",
-    stops: [{ zone: `zone-${number % 60}`, wait: 3 }, {
-      zone: "airport",
-      wait: 0,
-    }],
+    stops: [
+      { zone: `zone-${number % 60}`, wait: 3 },
+      { zone: "airport", wait: 0 },
+    ],
     remark: "Two suitcases, and a seat for a small child.",
   };
 }

@@ -50,8 +50,8 @@ export class Orders implements AsyncDisposable {
         insert into orders select ${id}, concat('customer-', ${id} % 9973), concat('user', ${id} % 9973, '@example.com'),
           ${id} % 10 * ${id}, '2026-01-31 08:00:00', '${note.repeat(notes)}'
         from numbers where ${
-        step === 1 ? "n = 0" : `n < least(${step}, ${rows} - low)`
-      };
+          step === 1 ? "n = 0" : `n < least(${step}, ${rows} - low)`
+        };
         set low = low + ${step};
       end while`,
     );

@@ -33,12 +33,15 @@ export class Cell extends AsyncDisposableStack {
 
   /** Serves a sink for the orders, and resolves with its URL. */
   async sink(options: ConnectorOptions = {}): Promise<string> {
-    const sink = await serveSink({
-      writeBatch: (records) => {
-        if (this.refusal) return records.map(() => this.refusal);
-        for (const { payload } of records) this.orders.arriveAs(payload);
+    const sink = await serveSink(
+      {
+        writeBatch: (records) => {
+          if (this.refusal) return records.map(() => this.refusal);
+          for (const { payload } of records) this.orders.arriveAs(payload);
+        },
       },
-    }, { address: "127.0.0.1:0", signals: false, ...options });
+      { address: "127.0.0.1:0", signals: false, ...options },
+    );
     return this.use(sink).url;
   }
 

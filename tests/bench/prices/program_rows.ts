@@ -107,19 +107,27 @@ export function ownStages(cell: Cell): Promise<Work> {
     pids: [Deno.pid],
     records: cell.batch,
     async run(steps) {
-      await runOnce<Order>({
-        id: "own",
-        stages: [{ id: "in", source: source(steps * cell.batch) }, {
-          id: "change",
-          function: ({ json }) => ({ json: { ...json, kind: "taken" } }),
-          batch,
-        }, {
-          id: "out",
-          sink: ({ json, payload }) => orders.arrive(json.id, payload.length),
-          batch,
-        }],
-        edges: ["in -> change -> out"],
-      }, { onWarning() {} });
+      await runOnce<Order>(
+        {
+          id: "own",
+          stages: [
+            { id: "in", source: source(steps * cell.batch) },
+            {
+              id: "change",
+              function: ({ json }) => ({ json: { ...json, kind: "taken" } }),
+              batch,
+            },
+            {
+              id: "out",
+              sink: ({ json, payload }) =>
+                orders.arrive(json.id, payload.length),
+              batch,
+            },
+          ],
+          edges: ["in -> change -> out"],
+        },
+        { onWarning() {} },
+      );
     },
     check: () => orders.check(),
   });

@@ -68,11 +68,12 @@ export class QuietWork implements AsyncDisposable {
   async verify(): Promise<void> {
     await Promise.all(
       this.#targets().map(async (id) => {
-        const next = this.#numbersAt(id).values().reduce((a, b) =>
-          Math.max(a, b), 0) + 1;
+        const next =
+          this.#numbersAt(id).values().reduce((a, b) => Math.max(a, b), 0) + 1;
         const wanted = new Set(Array.from({ length: next }, (_, at) => at + 1));
-        const missing =
-          (): number[] => [...wanted.difference(this.#numbersAt(id))];
+        const missing = (): number[] => [
+          ...wanted.difference(this.#numbersAt(id)),
+        ];
         await until(() => missing().length === 0, 1_000).catch(() =>
           assertEquals(missing(), [], `missing records of ${id}`)
         );

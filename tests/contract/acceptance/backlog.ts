@@ -20,9 +20,10 @@ export async function assertBacklogOnce(
   const quick = new Receiver();
   quick.rowsIn = slow.rowsIn;
   const { url } = trial.stack.use(
-    await serveSink({
-      writeBatch: (records, { signal }) => quick.write(records, signal),
-    }, { address: "127.0.0.1:0", signals: false }),
+    await serveSink(
+      { writeBatch: (records, { signal }) => quick.write(records, signal) },
+      { address: "127.0.0.1:0", signals: false },
+    ),
   );
   const isBuffer = trial.sourceStage !== "in";
   const apply = (more: object) => {

@@ -20,9 +20,11 @@ export const createSituations = {
       { n: "10", mm: "55.25", wet: "False", zip: "10", note: "", late: null },
     );
     await restart(trial, options);
-    await push(trial, { n: "11", mm: null, note: null, late: "9" }, {
-      late: "10",
-    });
+    await push(
+      trial,
+      { n: "11", mm: null, note: null, late: "9" },
+      { late: "10" },
+    );
     assertEquals(
       await query(
         `select max(n), sum(mm), min(zip), count(note), max(late) from ${trial.name}`,

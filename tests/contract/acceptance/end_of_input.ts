@@ -24,10 +24,13 @@ export async function assertEnds(
   const sink = origin.listens
     ? { log: {} }
     : { file: { path: `${folder.path}/out.jsonl` } };
-  folder.pipeline({
-    in: { connector: { [trial.connector]: origin.options } },
-    out: { connector: sink },
-  }, { id: trial.id, enabled: true });
+  folder.pipeline(
+    {
+      in: { connector: { [trial.connector]: origin.options } },
+      out: { connector: sink },
+    },
+    { id: trial.id, enabled: true },
+  );
   const { plan } = readPipelines("p", folder.lines("p.yaml").join("\n"))[0]!;
   assertEquals(endlessFaults(plan).length, origin.listens ? 1 : 0);
   if (origin.listens) return;

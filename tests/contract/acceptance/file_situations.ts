@@ -72,9 +72,12 @@ export const fileSituations = {
       await parquetOf([{ n: 2 }, { n: 3 }]),
     );
     const moved = (n: number) => ({ ...file(n), dataChange: false });
-    await commit(3, { remove: moved(2) }, { remove: moved(3) }, {
-      add: moved(4),
-    });
+    await commit(
+      3,
+      { remove: moved(2) },
+      { remove: moved(3) },
+      { add: moved(4) },
+    );
     await folder.put("delta/c=a%20b/5.parquet", await parquetOf([{ n: 5 }]));
     await commit(4, { add: file(5) });
     await assertNext(trial, [{ n: 5, c: "a b" }]);

@@ -125,10 +125,11 @@ export const mirrorSituations = {
     await mirror.passStop("items");
     await mirror.source.run(`delete from items where id > 3;
       update items set id = 7 where id = 2; insert into items (id) values (8)`);
-    await mirror.has(mirror.table("items"), ["id", "tag"], [
-      ...["1", "3", "7"].map((id) => [id, "odd"]),
-      ["8", null],
-    ]);
+    await mirror.has(
+      mirror.table("items"),
+      ["id", "tag"],
+      [...["1", "3", "7"].map((id) => [id, "odd"]), ["8", null]],
+    );
   },
 
   /** A new copy brings the work of a new function to old rows, and removes the rows that it drops. */

@@ -38,15 +38,16 @@ export async function assertReread(
   await trial.applyFile({
     id,
     enabled: true,
-    stages: [{ id: "in", connector: { [connector]: origin.options } }, {
-      id: "out",
-      sink: id,
-    }, {
-      id: "api",
-      connector: { http: { url: api.url } },
-      replaces_by: "source_id",
-      retry: { attempt_timeout: "3s" },
-    }],
+    stages: [
+      { id: "in", connector: { [connector]: origin.options } },
+      { id: "out", sink: id },
+      {
+        id: "api",
+        connector: { http: { url: api.url } },
+        replaces_by: "source_id",
+        retry: { attempt_timeout: "3s" },
+      },
+    ],
     edges: ["in -> out", "in -> api"],
   });
   await passes(0, 3);

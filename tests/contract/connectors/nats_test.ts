@@ -74,11 +74,13 @@ accept({
       read: () =>
         server.use(async ({ manager: { streams } }) => {
           const { messages: length } = (await streams.info(name)).state;
-          const messages = await Promise.all(Array.from({ length }, (_, at) =>
-            streams.getMessage(name, { seq: at + 1 })));
-          return messages.map((message) =>
-            textOf(message!.data)
+          const messages = await Promise.all(
+            Array.from(
+              { length },
+              (_, at) => streams.getMessage(name, { seq: at + 1 }),
+            ),
           );
+          return messages.map((message) => textOf(message!.data));
         }),
       tombstones: () =>
         server.use(async ({ manager: { streams } }) => {

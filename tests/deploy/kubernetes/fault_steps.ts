@@ -124,11 +124,14 @@ export async function flood(site: Site): Promise<void> {
     forward: { connector: { http: { url: `http://${outside}:${sinkPort}` } } },
   });
   await site.expect("planned", async () => {
-    await site.addFiles({ "bulk.yaml": file }, {
-      ports: { hooks: hooksPort, bulk: port },
-      grants: { hosts: [traffic.host, `${outside}:${sinkPort}`] },
-      resources: { ...small, limits: { memory: "512Mi" } },
-    });
+    await site.addFiles(
+      { "bulk.yaml": file },
+      {
+        ports: { hooks: hooksPort, bulk: port },
+        grants: { hosts: [traffic.host, `${outside}:${sinkPort}`] },
+        resources: { ...small, limits: { memory: "512Mi" } },
+      },
+    );
     await routers.settled();
   });
 

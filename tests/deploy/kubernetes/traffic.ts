@@ -170,8 +170,8 @@ export class Traffic implements AsyncDisposable {
     const pauseIn = async (table: string): Promise<number> =>
       (await sql`select max(extract(epoch from pause) * 1000)::int from
         (select at - lag(at, 1, ${this.#since}) over (order by at) as pause from ${
-        sql(table)
-      }
+          sql(table)
+        }
           where at > ${this.#since})`)[0]!.max;
     const repeated = Number(row!.repeated) - this.#repeated;
     this.#repeated += repeated;

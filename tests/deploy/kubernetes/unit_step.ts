@@ -30,12 +30,12 @@ export async function unit(): Promise<void> {
       echo 'export default () => ({ json: "${word}" + 7 })' >word.ts
       echo 'export { default } from "./word.ts"' >say.ts
       cat >say.yaml <<END\n${
-      chain("say", {
-        clock: { connector: "generate" },
-        say: { function: { file: "say.ts" } },
-        out: { connector: "log" },
-      })
-    }END`);
+        chain("say", {
+          clock: { connector: "generate" },
+          say: { function: { file: "say.ts" } },
+          out: { connector: "log" },
+        })
+      }END`);
 
   await inside(`cd /opt/conveyor
     cp docs/deploy/conveyor.service /etc/systemd/system/

@@ -133,9 +133,11 @@ export const troubles: readonly Trouble[] = [{
     await sql`insert into orders values (1)`;
     const source = { url, tables: ["public.orders"], existing_rows: true };
     const target = { url: url.replace(/postgres$/, "copy"), mirror: true };
-    await site.apply(id, { connector: { postgres: source } }, {
-      connector: { postgres: target },
-    });
+    await site.apply(
+      id,
+      { connector: { postgres: source } },
+      { connector: { postgres: target } },
+    );
     const copy = site.adopt(site.postgres.clientOf("copy"), (it) => it.end());
     await until(() =>
       copy`table orders`.then((it) => it.length > 0, () => false)

@@ -12,8 +12,7 @@ import { until } from "../../fixtures/time/until.ts";
 
 const page = "docs/tasks/access.md";
 
-const pipeline = (source: string) =>
-  `id: ${source}
+const pipeline = (source: string) => `id: ${source}
 enabled: true
 stages: [{ id: in, source: ${source} }, { id: out, sink: store }]
 edges: [in -> out]

@@ -119,10 +119,11 @@ testOrSkip(
     await sql`create table picky (n int primary key check (n < 0), at timestamptz)`;
     const dashboard = await start(1);
 
-    await apply("mirror", { tables: ["t"], existing_rows: true }, {
-      mirror: true,
-      table: "copied.{{table}}",
-    });
+    await apply(
+      "mirror",
+      { tables: ["t"], existing_rows: true },
+      { mirror: true, table: "copied.{{table}}" },
+    );
     await shows("status mirror -o json", "following");
     await run("verify mirror --repair", "recopy mirror");
     // A cutover gets its line at its start, even if its checks then refuse it.
@@ -144,10 +145,11 @@ testOrSkip(
     await run(`apply -f ${folder}/p.yaml`, "disable left right");
 
     const query = { query: "select * from t", cursor: "at", key: ["n"] };
-    await apply("rows", { ...query, every: "1h" }, {
-      table: "picky",
-      on_conflict: "error",
-    });
+    await apply(
+      "rows",
+      { ...query, every: "1h" },
+      { table: "picky", on_conflict: "error" },
+    );
     await shows("letters", "rows");
     await attempt("letters replay --pipeline rows");
     const [job] = JSON.parse((await attempt("letters replays -o json")).stdout);
@@ -198,10 +200,11 @@ testOrSkip(
     }
     await run("checkpoints delete counter --yes");
 
-    await apply("rows", { ...query, every: "2h" }, {
-      table: "picky",
-      on_conflict: "error",
-    });
+    await apply(
+      "rows",
+      { ...query, every: "2h" },
+      { table: "picky", on_conflict: "error" },
+    );
     await run(
       "rollback rows",
       "trigger rows",

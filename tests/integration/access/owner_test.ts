@@ -356,10 +356,10 @@ test("a cluster and its sidecar need no file of each other, and lend no rights",
     sidecarId: "pod",
     routers: [url],
     grpcAddr: "127.0.0.1:0",
-    services: [{ name: "own", type: "source" }, {
-      name: "store",
-      url: sink.url,
-    }],
+    services: [
+      { name: "own", type: "source" },
+      { name: "store", url: sink.url },
+    ],
   });
   const pod = `http://${(await sidecar.start()).grpc}`;
   await routers[0].apply(
@@ -440,10 +440,11 @@ test("a sidecar with only its own token shows no records to another user", async
   });
   await using channel = await connect(`http://${(await sidecar.start()).grpc}`);
   const ask = (authorization: string) =>
-    channel.unary(recordTailService.methods.getStageErrors, {
-      pipelineId: "own",
-      stageId: "s0",
-    }, { metadata: { authorization } });
+    channel.unary(
+      recordTailService.methods.getStageErrors,
+      { pipelineId: "own", stageId: "s0" },
+      { metadata: { authorization } },
+    );
   await rejection(ask("None"), Code.PermissionDenied);
   await ask("Bearer own-token");
 });

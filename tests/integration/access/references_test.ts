@@ -130,8 +130,7 @@ for (const way of ["name", "address"]) {
     const target = way === "name"
       ? "sign"
       : `{ url: "http://${service.address}" }`;
-    const file = (name) =>
-      `id: p
+    const file = (name) => `id: p
 enabled: true
 stages:
   - { id: in, source: in }

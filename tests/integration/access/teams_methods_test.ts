@@ -375,10 +375,10 @@ Deno.test("the global watermark and the holders count only what a token reaches"
     const mark = { sourceId: "shop-web", timestamp: { seconds: 9n } };
     return (await client.reportWatermark(mark)).currentGlobalWatermark.sourceId;
   };
-  assertEquals([await slowest(all), await slowest(own)], [
-    "payroll",
-    "shop-web",
-  ]);
+  assertEquals(
+    [await slowest(all), await slowest(own)],
+    ["payroll", "shop-web"],
+  );
 
   await setup.sink("picky", () => {
     throw new ConveyorError(Code.InvalidArgument, "bad");

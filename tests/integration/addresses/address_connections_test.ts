@@ -58,11 +58,10 @@ async function pipelineTo(
   await (await setup.admin()).apply({
     id: "p",
     enabled: true,
-    stages: [{ id: "in", source: "numbers" }, {
-      id: "out",
-      sink,
-      parallelism: 6,
-    }],
+    stages: [
+      { id: "in", source: "numbers" },
+      { id: "out", sink, parallelism: 6 },
+    ],
     edges: ["in -> out"],
   });
   const source = await setup.source();
@@ -72,10 +71,10 @@ async function pipelineTo(
 
 Deno.test("pods behind one address share the work, unless they keep state for keys", async () => {
   for (
-    const [load_balance, working] of [["least_connections", 3], [
-      "consistent_hash",
-      1,
-    ]] as const
+    const [load_balance, working] of [
+      ["least_connections", 3],
+      ["consistent_hash", 1],
+    ] as const
   ) {
     await using setup = await RouterSetup.start();
     const pods = [slowStore(), slowStore(), slowStore()];

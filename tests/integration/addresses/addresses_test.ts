@@ -160,9 +160,11 @@ Deno.test("each address of a name is a replica, while it is healthy", async () =
   }
   names.others = ["127.0.0.2", "127.0.0.4"];
   await (await setup.admin()).apply(
-    chain({ source: "numbers" }, {
-      transform: { url: `http://service.test:${port}` },
-    }, { sink: { url: store.url } }),
+    chain(
+      { source: "numbers" },
+      { transform: { url: `http://service.test:${port}` } },
+      { sink: { url: store.url } },
+    ),
   );
   const source = await setup.source();
   let sent = 0;
@@ -224,20 +226,23 @@ testOrSkip(
     };
     const tokenFile = `${setup.dataDir}/token`;
     Deno.writeTextFileSync(tokenFile, "wrong\n");
-    await (await setup.admin()).apply(chain({ source: "numbers" }, {
-      // By default, a test record that gets the new token first would make "t0" a dead letter.
-      on_error: "dead_letter",
-      retry: { initial_backoff: "5ms", max_backoff: "20ms" },
-      sink: {
-        url: `https://service.test:${store.port}`,
-        token: `\${file:${tokenFile}}`,
-        tls: {
-          ca: `\${file:${authority.caFile}}`,
-          cert: `\${file:${client.certFile}}`,
-          key: `\${file:${client.keyFile}}`,
+    await (await setup.admin()).apply(chain(
+      { source: "numbers" },
+      {
+        // By default, a test record that gets the new token first would make "t0" a dead letter.
+        on_error: "dead_letter",
+        retry: { initial_backoff: "5ms", max_backoff: "20ms" },
+        sink: {
+          url: `https://service.test:${store.port}`,
+          token: `\${file:${tokenFile}}`,
+          tls: {
+            ca: `\${file:${authority.caFile}}`,
+            cert: `\${file:${client.certFile}}`,
+            key: `\${file:${client.keyFile}}`,
+          },
         },
       },
-    }));
+    ));
     const pushed = (await setup.source()).push(records(texts(2)));
     await until(
       async () =>
@@ -333,14 +338,15 @@ Deno.test("once reads a source at an address to its end, and goes on from there 
   const source = new Rows(texts(25), { page: 10 }), written: string[] = [];
   await using server = await source.server.listen();
   using folder = new OnceFolder();
-  const stages = [{ id: "in", source: { url: server.url, name: "all" } }, {
-    id: "out",
-    sink: ({ text }: { text: string }) => written.push(text),
-  }];
+  const stages = [
+    { id: "in", source: { url: server.url, name: "all" } },
+    { id: "out", sink: ({ text }: { text: string }) => written.push(text) },
+  ];
   const run = async () =>
-    (await runOnce({ id: "p", stages, edges: ["in -> out"] }, {
-      dataDir: `${folder.path}/data`,
-    })).read;
+    (await runOnce(
+      { id: "p", stages, edges: ["in -> out"] },
+      { dataDir: `${folder.path}/data` },
+    )).read;
   assertEquals(await run(), 25);
   source.rows.push("t25");
   assertEquals([await run(), await run(), written], [1, 0, texts(26)]);
@@ -363,11 +369,14 @@ Deno.test("once ends a linger when a source at an address says that it waits", a
       whileOpen.push(await abortable(written.promise, signal));
     },
   }).listen();
-  const stages = [{ id: "in", source: { url: source.url } }, {
-    id: "out",
-    sink: ({ text }: { text: string }) => written.resolve(text),
-    batch: { linger: "1m" },
-  }];
+  const stages = [
+    { id: "in", source: { url: source.url } },
+    {
+      id: "out",
+      sink: ({ text }: { text: string }) => written.resolve(text),
+      batch: { linger: "1m" },
+    },
+  ];
   const startMs = performance.now();
   await runOnce({ id: "p", stages, edges: ["in -> out"] });
   assertEquals(whileOpen, ["a"]);
@@ -420,19 +429,19 @@ Deno.test("once ends at a source that keeps its stream open, but replaces no tab
     replaces.run("once p.yaml --wait 0s"),
     runOnce({
       id: "p",
-      stages: [{ id: "in", source: { url: slow.url } }, {
-        id: "out",
-        sink: () => {},
-      }],
+      stages: [
+        { id: "in", source: { url: slow.url } },
+        { id: "out", sink: () => {} },
+      ],
       edges: ["in -> out"],
     }),
   ]);
   assertEquals(whole.written, 2);
-  assertEquals([appended.code, replaced.code, appends.lines("out.jsonl")], [
-    0,
-    69,
-    ['{"n":1}'],
-  ], appended.stderr + replaced.stderr);
+  assertEquals(
+    [appended.code, replaced.code, appends.lines("out.jsonl")],
+    [0, 69, ['{"n":1}']],
+    appended.stderr + replaced.stderr,
+  );
   for (const { stderr } of [appended, replaced]) {
     assertStringIncludes(stderr, "keeps its stream open");
   }
@@ -441,14 +450,17 @@ Deno.test("once ends at a source that keeps its stream open, but replaces no tab
 /** Reads a source with `once`. */
 async function readOnce(url: string, waitMs = 60_000) {
   const stored: string[] = [];
-  const { error = "" } = await runOnce({
-    id: "p",
-    stages: [{ id: "in", source: { url } }, {
-      id: "out",
-      sink: ({ text }) => void stored.push(text),
-    }],
-    edges: ["in -> out"],
-  }, { waitMs, onWarning: () => {} });
+  const { error = "" } = await runOnce(
+    {
+      id: "p",
+      stages: [
+        { id: "in", source: { url } },
+        { id: "out", sink: ({ text }) => void stored.push(text) },
+      ],
+      edges: ["in -> out"],
+    },
+    { waitMs, onWarning: () => {} },
+  );
   return { stored, error };
 }
 
@@ -486,15 +498,19 @@ Deno.test("a slow query, a frozen source, a stop or a reset is no end for once",
     const isPull = headers[":path"]!.endsWith("/PullRecords");
     if (isPull && ++pulls === 1) {
       await pause(2 * streamWorkedMs);
-      return stream.respond({
-        ":status": constants.HTTP_STATUS_GATEWAY_TIMEOUT,
-      }, { endStream: true });
+      return stream.respond(
+        { ":status": constants.HTTP_STATUS_GATEWAY_TIMEOUT },
+        { endStream: true },
+      );
     }
-    stream.respond({
-      "content-type": "application/grpc",
-      "grpc-status": isPull ? Code.PermissionDenied : Code.Unimplemented,
-      "grpc-message": "asked again",
-    }, { endStream: true });
+    stream.respond(
+      {
+        "content-type": "application/grpc",
+        "grpc-status": isPull ? Code.PermissionDenied : Code.Unimplemented,
+        "grpc-message": "asked again",
+      },
+      { endStream: true },
+    );
   });
   await new Promise<void>((go) => proxy.listen(0, "127.0.0.1", go));
   const [ofSlow, ofFrozen, ofStopping, ofProxy] = await Promise.all([
@@ -525,10 +541,10 @@ Deno.test("once says how to end a run that rare records keep going, and the advi
     const { code, stderr } = await folder.run(`once p.yaml --wait ${wait}`);
     return [code, stderr.includes("set --wait below these pauses")];
   };
-  assertEquals(await Promise.all([run("60s"), run("5s")]), [[0, true], [
-    0,
-    false,
-  ]]);
+  assertEquals(await Promise.all([run("60s"), run("5s")]), [
+    [0, true],
+    [0, false],
+  ]);
 });
 
 Deno.test("once fails if a record of a service is too large, or is rejected", async () => {
@@ -581,25 +597,24 @@ Deno.test("once stops at a source with two ids or without numbers, and at a serv
     .server.listen();
   for (
     const [stages, reason] of [
-      [[{ id: "in", source: { url: unnumbered.url } }, {
-        id: "out",
-        sink: () => {},
-      }], "sequence_number must rise"],
-      [[{ id: "in", source: { url: mixed.url } }, {
-        id: "out",
-        sink: () => {},
-      }], 'one source_id, found "rows-1" and "rows-2"'],
+      [[
+        { id: "in", source: { url: unnumbered.url } },
+        { id: "out", sink: () => {} },
+      ], "sequence_number must rise"],
+      [[
+        { id: "in", source: { url: mixed.url } },
+        { id: "out", sink: () => {} },
+      ], 'one source_id, found "rows-1" and "rows-2"'],
       [
         [{ id: "in", source: [1] }, { id: "out", sink: { url: mixed.url } }],
         "WriteBatch",
       ],
     ] as const
   ) {
-    const { error, written } = await runOnce({
-      id: "p",
-      stages,
-      edges: ["in -> out"],
-    }, { onWarning: () => {} });
+    const { error, written } = await runOnce(
+      { id: "p", stages, edges: ["in -> out"] },
+      { onWarning: () => {} },
+    );
     assert(written === 0 && error?.includes(reason), error);
   }
 });
@@ -611,9 +626,10 @@ Deno.test("a source that replaces another at its stage is read whole after the a
     warnings: string[] = [];
   const apply = async ({ server }: Rows) =>
     (await setup.admin()).apply(
-      chain({ source: { url: setup.ownDialed(await server.listen()).url } }, {
-        sink: { url: store.url },
-      }),
+      chain(
+        { source: { url: setup.ownDialed(await server.listen()).url } },
+        { sink: { url: store.url } },
+      ),
       { onWarning: (text) => warnings.push(text) },
     );
   await apply(old);
@@ -653,15 +669,15 @@ Deno.test("three routers share the partitions of a source at an address, and pul
   await using checkpoints = await CheckpointClient.connect(cluster.urls);
   for (const [id, partitions] of [["shared", 4], ["whole", 0]] as const) {
     await admin.apply({
-      ...chain({ source: { url: `http://${source.address}`, partitions } }, {
-        sink: { url: store.url },
-        own_keys: true,
-      }),
+      ...chain(
+        { source: { url: `http://${source.address}`, partitions } },
+        { sink: { url: store.url }, own_keys: true },
+      ),
       id,
     });
     await until(async () =>
       [...(await checkpoints.resumePositions(`${id}/s0`)).values()].join() ===
-        "6,6,6,6"
+      "6,6,6,6"
     );
   }
   assertEquals([store.texts.length, new Set(store.texts).size], [40, 40]);
@@ -681,9 +697,10 @@ Deno.test("a router pulls the stage of another router by its address", async () 
   } as const;
   await (await first.admin()).apply(chain({ source: "numbers" }, pulled));
   await (await second.admin()).apply(
-    chain({ source: { url: first.url, name: "p/s1" } }, {
-      sink: { url: store.url },
-    }),
+    chain(
+      { source: { url: first.url, name: "p/s1" } },
+      { sink: { url: store.url } },
+    ),
   );
   await (await first.source()).push(records(texts(20)));
   assertEquals(store.texts, texts(20));

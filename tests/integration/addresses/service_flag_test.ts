@@ -99,13 +99,16 @@ Deno.test("run prints no record that has skipped a stage, and names each stage t
 
 Deno.test("run needs no service on a branch that no record takes", async () => {
   const condition = { record_type: "rare" };
-  using folder = shop({}, {
-    edges: [
-      "in -> out",
-      { from_stage: "in", to_stage: "city", condition },
-      "city -> price -> out",
-    ],
-  });
+  using folder = shop(
+    {},
+    {
+      edges: [
+        "in -> out",
+        { from_stage: "in", to_stage: "city", condition },
+        "city -> price -> out",
+      ],
+    },
+  );
   const { code, stdout, stderr } = await ctl(folder, "run p.yaml -i in.jsonl");
   assertEquals(code, 0, stderr);
   assertEquals(stdout.match(/{.*}/g), ['{"id":1}', '{"id":2}']);

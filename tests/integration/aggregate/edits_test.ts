@@ -87,10 +87,10 @@ Deno.test("keys survive a new data directory and a rename, and another pipeline 
     5,
     "--data-dir new",
   );
-  sales.pipeline({ input: { ...read, was: "read" }, sum }, {
-    id: "q",
-    was: "p",
-  });
+  sales.pipeline(
+    { input: { ...read, was: "read" }, sum },
+    { id: "q", was: "p" },
+  );
   await sales.write("more.jsonl", "{}\n").assertCounts(6);
   const csv = { connector: { file: { path: "west.csv", types: "auto" } } };
   sales.pipeline({ csv, sum }, { id: "west" });
@@ -118,9 +118,10 @@ Deno.test("rows have the same groups and keys in blocks as in records", async ()
   const stages = { read, csv, sum: totals({ by: { shop: "json.shop" } }) };
   sales.pipeline(stages, { edges: ["read -> sum", "csv -> sum"] });
   await sales.assertCounts(2 * count);
-  sales.pipeline({ ...stages, same }, {
-    edges: ["read -> same -> sum", "csv -> same"],
-  });
+  sales.pipeline(
+    { ...stages, same },
+    { edges: ["read -> same -> sum", "csv -> same"] },
+  );
   await sales.assertCounts(2 * count, "--data-dir new");
   assertEquals(
     rowsIn(sales.path, "select quote(shop), revenue from sales order by shop"),
@@ -160,9 +161,10 @@ Deno.test("a run says how many records each sink has skipped, under its present 
   const aggregate = { values: { shops: "count" }, id: "json.shop" };
   const sqlite = { path: "shops.db", table: "t", create: true, aggregate };
   const shops = { connector: { sqlite } };
-  using sales = new Sales().pipeline({ read, sum, shops }, {
-    edges: ["read -> sum", "read -> shops"],
-  });
+  using sales = new Sales().pipeline(
+    { read, sum, shops },
+    { edges: ["read -> sum", "read -> shops"] },
+  );
   const { code, stderr } = await sales.run(`once p.yaml ${state}`);
   assertMatch(
     stderr,
@@ -177,14 +179,17 @@ Deno.test("a run says how many records each sink has skipped, under its present 
   assertEquals(rowsIn(sales.path, "select orders from sales"), "4");
 
   const path = `${sales.path}/shops.db`;
-  const result = await runOnce({
-    id: "p",
-    stages: [
-      { id: "read", source: [{ shop: "north" }, { shop: "west" }] },
-      { id: "shops", connector: { sqlite: { ...sqlite, path } } },
-    ],
-    edges: ["read -> shops"],
-  }, { onWarning() {} });
+  const result = await runOnce(
+    {
+      id: "p",
+      stages: [
+        { id: "read", source: [{ shop: "north" }, { shop: "west" }] },
+        { id: "shops", connector: { sqlite: { ...sqlite, path } } },
+      ],
+      edges: ["read -> shops"],
+    },
+    { onWarning() {} },
+  );
   assertEquals(result.skipped, [{ stage: "shops", count: 1 }]);
 });
 

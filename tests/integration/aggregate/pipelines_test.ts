@@ -193,16 +193,18 @@ const servers = [{
   name: "PostgreSQL",
   missing: postgresMissing,
   start: () => startPostgres(),
-  trigger: (table: string) =>
-    `create function odd() returns trigger language plpgsql as 'begin insert into audit values (1); return new; end';
+  trigger: (
+    table: string,
+  ) => `create function odd() returns trigger language plpgsql as 'begin insert into audit values (1); return new; end';
     create trigger odd before insert on ${table} for each row when (new.shop = 'odd') execute function odd()`,
   mend: "drop function odd cascade",
 }, {
   name: "MySQL",
   missing: mysqlMissing("mysql"),
   start: async () => mysqlDatabase(await MySqlServer.start("mysql")),
-  trigger: (table: string) =>
-    `create function odd() returns int deterministic return (select 1 from audit);
+  trigger: (
+    table: string,
+  ) => `create function odd() returns int deterministic return (select 1 from audit);
     create trigger odd before insert on ${table} for each row set @odd = if(new.shop = 'odd', odd(), 0)`,
   mend: "drop trigger odd; drop function odd",
 }];

@@ -115,9 +115,11 @@ const situations: Record<string, (db: Database) => Promise<void>> = {
       shop varchar(9) check (shop <> 'bad'), orders int, revenue decimal(9, 2))`);
     await using sink = await openTotals(db, "own", noWindow, {});
     for (let id = 0; id < 10; id++) await sink.add({ id, total: 0.004 });
-    const errors = await sink.add({ id: 10 }, { id: 11, shop: "bad" }, {
-      id: 12,
-    });
+    const errors = await sink.add(
+      { id: 10 },
+      { id: 11, shop: "bad" },
+      { id: 12 },
+    );
     assertEquals(errors.length, 1);
     assertMatch(errors[0]!, /refused the row/);
     assertEquals(await sink.add({ id: 11 }, { id: 12 }), []);

@@ -19,7 +19,7 @@ testOnBoth("the application works beside blocked sources", async (server) => {
   const untilWaiting = (count: number) =>
     until(async () =>
       await sessions("state in ('Sending to client', 'Writing to net')") >=
-        count
+      count
     );
   await server.query(
     ...["changed", "copied", "queried"].map((name) =>

@@ -30,7 +30,7 @@ function untilWaiting(
     (await superuser`select from pg_stat_activity
       where wait_event in ('WalSenderWriteData', 'ClientWrite') and now() - query_start > '1s'`)
       .length >=
-      count
+    count
   );
 }
 

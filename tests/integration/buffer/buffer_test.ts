@@ -44,8 +44,7 @@ function test(
       nats,
       redis,
       router,
-      file: (options = "", edges = "shop -> out", ...stages) =>
-        `id: orders
+      file: (options = "", edges = "shop -> out", ...stages) => `id: orders
 enabled: true
 buffer: { jetstream: { servers: ["${nats.address}"], stream: orders, ${options} } }
 stages:

@@ -164,10 +164,10 @@ Deno.test("with keep, the id of a source names its buffer, but not for a service
   await router.apply(JSON.stringify({
     id: "p",
     buffer: { disk: { keep: "1d" } },
-    stages: [{ id: "in", source: { url } }, {
-      id: "out",
-      connector: { log: {} },
-    }],
+    stages: [
+      { id: "in", source: { url } },
+      { id: "out", connector: { log: {} } },
+    ],
     edges: ["in -> out"],
   }));
   await using client = await CheckpointClient.connect(router.url);
@@ -175,10 +175,10 @@ Deno.test("with keep, the id of a source names its buffer, but not for a service
   const offsetOf = async (id) =>
     (await client.committedPositions(id)).get(0)?.offset;
   await client.resetToStart("p/in");
-  assertEquals([await offsetOf("p/in"), await offsetOf("p/in.to-buffer")], [
-    7n,
-    7n,
-  ]);
+  assertEquals(
+    [await offsetOf("p/in"), await offsetOf("p/in.to-buffer")],
+    [7n, 7n],
+  );
   await client.resetToStart("p/in.to-buffer");
   assertEquals(await offsetOf("p/in"), undefined);
 });

@@ -175,13 +175,16 @@ Deno.test("ctl applies a whole file although its output is closed", () =>
       ],
       cwd: new URL("../../../", import.meta.url),
     }).output();
-    assertEquals([code, new TextDecoder().decode(stderr)], [
-      0,
-      archiveMissing.replace(
-        '"orders"',
-        '"a", stage "archive" of pipeline "b", stage "archive" of pipeline "c" and 1 more',
-      ),
-    ]);
+    assertEquals(
+      [code, new TextDecoder().decode(stderr)],
+      [
+        0,
+        archiveMissing.replace(
+          '"orders"',
+          '"a", stage "archive" of pipeline "b", stage "archive" of pipeline "c" and 1 more',
+        ),
+      ],
+    );
     const listed = await run("list", "-o", "json");
     assertEquals(JSON.parse(listed.stdout).length, 4);
   }));

@@ -245,9 +245,12 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
       assertMatch((await check("void")).join(), /drops all rows/);
       assertMatch((await check("pairs")).join(), /loses rows after their ack/);
       for (
-        const [table, given] of [["seen", {}], ["void", {
-          columns: { m: "json.m" },
-        }]] as const
+        const [table, given] of [
+          ["seen", {}],
+          ["void", {
+            columns: { m: "json.m" },
+          }],
+        ] as const
       ) {
         await rejection(check(table, given), Code.FailedPrecondition);
       }
@@ -331,9 +334,14 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
       values.map((value) => ({ [name]: value }))
     );
     for (
-      const row of [...bad, { n: 9 }, { n: -1 }, { n: 1.5 }, { d: 1e9 }, {
-        kind: 7,
-      }]
+      const row of [
+        ...bad,
+        { n: 9 },
+        { n: -1 },
+        { n: 1.5 },
+        { d: 1e9 },
+        { kind: 7 },
+      ]
     ) {
       const text = JSON.stringify(row);
       assertMatch(
@@ -344,9 +352,10 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     }
     await rejection(sink.write(['{"n":1}', '{"n":9}']), Code.InvalidArgument);
     const good = ['{"n":1,"at":"2026-01-02T03:04:05.678Z"}'];
-    assertEquals([await sink.write(good), await sink.write(good)], [["ok"], [
-      "ok",
-    ]]);
+    assertEquals(
+      [await sink.write(good), await sink.write(good)],
+      [["ok"], ["ok"]],
+    );
     assertEquals(await sql("SELECT count() FROM plain"), "1");
   });
 
@@ -354,49 +363,56 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     const time = "2024-06-10 06:13:20";
     // Each type has values with their stored forms, and then values that are refused.
     const types: [string, [unknown, string][], unknown[]][] = [
-      ["Int32", [[2147483647, "2147483647"], [-2147483648, "-2147483648"]], [
-        2147483648,
-        -2147483649,
-        "3000000000",
-      ]],
-      ["Nullable(UInt8)", [[255, "255"], ["7", "7"], [null, "\\N"], [
-        "",
-        "\\N",
-      ]], [256, -1]],
+      [
+        "Int32",
+        [[2147483647, "2147483647"], [-2147483648, "-2147483648"]],
+        [2147483648, -2147483649, "3000000000"],
+      ],
+      [
+        "Nullable(UInt8)",
+        [[255, "255"], ["7", "7"], [null, "\\N"], ["", "\\N"]],
+        [256, -1],
+      ],
       ["Array(Array(Int8))", [[[[1], []], "[[1],[]]"]], [[[1], [128]]]],
       ["Map(String, UInt8)", [[{ a: 1 }, "{'a':1}"]], [{ a: 300 }]],
       ["Float32", [[1.5, "1.5"]], [1e39]],
-      ["Date", [["2000-02-29", "2000-02-29"], ["20240610", "2024-06-10"]], [
-        "1965-05-01",
-        "2100-02-29",
-        "2023-13-01",
-        1718000000,
-      ]],
-      ["Date32", [["1965-05-01", "1965-05-01"], [19000, "2022-01-08"]], [
-        1718000000,
-      ]],
-      ["DateTime('UTC')", [[1718000000, time], ["1718000000123", time], [
-        "Mon, 10 Jun 2024 06:13:20 GMT",
-        time,
-      ], ["10.06.2024 06:13:20", time]], [
-        1718000000123,
-        -1,
-        "06/10/2024",
-        "06:13:20",
-        "1 May 1965",
-      ]],
-      ["DateTime64(3, 'UTC')", [[1718000000, `${time}.000`], [
-        "1718000000.123",
-        `${time}.123`,
-      ], ["0001-01-01T02:00:00+02:00", "0001-01-01 00:00:00.000"]], [
-        1718000000123,
-      ]],
+      [
+        "Date",
+        [["2000-02-29", "2000-02-29"], ["20240610", "2024-06-10"]],
+        ["1965-05-01", "2100-02-29", "2023-13-01", 1718000000],
+      ],
+      [
+        "Date32",
+        [["1965-05-01", "1965-05-01"], [19000, "2022-01-08"]],
+        [1718000000],
+      ],
+      [
+        "DateTime('UTC')",
+        [
+          [1718000000, time],
+          ["1718000000123", time],
+          ["Mon, 10 Jun 2024 06:13:20 GMT", time],
+          ["10.06.2024 06:13:20", time],
+        ],
+        [1718000000123, -1, "06/10/2024", "06:13:20", "1 May 1965"],
+      ],
+      [
+        "DateTime64(3, 'UTC')",
+        [
+          [1718000000, `${time}.000`],
+          ["1718000000.123", `${time}.123`],
+          ["0001-01-01T02:00:00+02:00", "0001-01-01 00:00:00.000"],
+        ],
+        [1718000000123],
+      ],
     ];
     for (const [type, good, bad] of types) {
       for (
-        const given of [{}, { id_column: "id" }, {
-          columns: { n: "json.n", v: "json.v" },
-        }]
+        const given of [
+          {},
+          { id_column: "id" },
+          { columns: { n: "json.n", v: "json.v" } },
+        ]
       ) {
         await sql(
           `CREATE OR REPLACE TABLE typed (id String, n UInt8, v ${type}) ENGINE Memory`,

@@ -82,10 +82,10 @@ function twoReplicas(engine: string) {
 
 Deno.test("clickhouse mirror reads what it has written, at any replica", async () => {
   for (
-    const [engine, warning] of [["Shared", /^$/], [
-      "Replicated",
-      /quorum/,
-    ]] as const
+    const [engine, warning] of [
+      ["Shared", /^$/],
+      ["Replicated", /quorum/],
+    ] as const
   ) {
     await using replicas = twoReplicas(engine);
     const url = `http://127.0.0.1:${replicas.addr.port}`, stage = stageOf();

@@ -111,10 +111,10 @@ testOrSkip(pythonMissing, "clickhouse with views", async ({ step }) => {
 
   await step("sink tries the views behind a view", async () => {
     for (
-      const [name, engine] of [["kept", "MergeTree ORDER BY s"], [
-        "passed",
-        "Null",
-      ]] as const
+      const [name, engine] of [
+        ["kept", "MergeTree ORDER BY s"],
+        ["passed", "Null"],
+      ] as const
     ) {
       await sql(`CREATE TABLE ${name} (s String) ENGINE ${engine}`);
       await sql(`CREATE TABLE ${name}2 (t String) ENGINE MergeTree ORDER BY t`);

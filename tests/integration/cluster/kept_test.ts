@@ -71,17 +71,20 @@ class Pods implements AsyncDisposable {
   async apply(id: string, out: object, takes = true, pod = 1): Promise<string> {
     await using admin = await AdminClient.connect(this.url(pod));
     const warnings: string[] = [];
-    await admin.putPipeline({
-      id,
-      enabled: true,
-      unrouted: UnroutedPolicy.DeadLetter,
-      stages: [{ id: "in", source: id }, { id: "out", ...out }],
-      edges: [{
-        fromStage: "in",
-        toStage: "out",
-        ...!takes && { condition: { recordType: "none" } },
-      }],
-    }, { onWarning: (text) => warnings.push(text) });
+    await admin.putPipeline(
+      {
+        id,
+        enabled: true,
+        unrouted: UnroutedPolicy.DeadLetter,
+        stages: [{ id: "in", source: id }, { id: "out", ...out }],
+        edges: [{
+          fromStage: "in",
+          toStage: "out",
+          ...!takes && { condition: { recordType: "none" } },
+        }],
+      },
+      { onWarning: (text) => warnings.push(text) },
+    );
     return warnings.join("\n");
   }
 

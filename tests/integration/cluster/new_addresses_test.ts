@@ -77,10 +77,11 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
   );
   await until(() => stored.includes(61));
   const pinnedTo = (id: number) =>
-    chainOf("pinned", [{ source: "pinned" }, {
-      function: "export default (it) => it",
-      routers: [id],
-    }, sink]);
+    chainOf("pinned", [
+      { source: "pinned" },
+      { function: "export default (it) => it", routers: [id] },
+      sink,
+    ]);
   await before.apply(1, pinnedTo(2));
   await before.apply(1, chainOf("orders", [{ source: "numbers" }, sink]));
   for (const pod of before.all) await assertKnows(pod, "orders");

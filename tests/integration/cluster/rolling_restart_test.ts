@@ -63,11 +63,16 @@ edges: [in -> out]
     );
     const routers = [1, 2, 3].map((id) => {
       const ports = { grpc: freePort(), http: freePort(), hooks: freePort() };
-      const node = new RouterNode(id, folder, [ports.grpc, freePort()], [
-        `${folder}/hooks.yaml`,
-        ...["--http-addr", `127.0.0.1:${ports.http}`],
-        ...["--stop-delay-ms", `${stopDelayMs}`, "--require-stages"],
-      ]);
+      const node = new RouterNode(
+        id,
+        folder,
+        [ports.grpc, freePort()],
+        [
+          `${folder}/hooks.yaml`,
+          ...["--http-addr", `127.0.0.1:${ports.http}`],
+          ...["--stop-delay-ms", `${stopDelayMs}`, "--require-stages"],
+        ],
+      );
       return { node, ...ports, isReady: false };
     });
     const peers = routers.map(({ node }) => `${node.id}=${node.raft}`).join();

@@ -137,12 +137,13 @@ edges: [in -> out]
       await deliveredBy(nodes, 6, {
         progress() {
           // Only the awaited records count, so that one pipeline cannot hide the standstill of another.
-          const arrived = pipelines.flatMap((id) =>
-            got.slice(from).filter(({ pipeline }) => pipeline === id).slice(
-              0,
-              6,
-            )
-          ).length;
+          const arrived =
+            pipelines.flatMap((id) =>
+              got.slice(from).filter(({ pipeline }) => pipeline === id).slice(
+                0,
+                6,
+              )
+            ).length;
           const flushes = disks.flushes(leader.id);
           if (arrived > last.arrived) {
             last = { arrived, flushes };
@@ -151,9 +152,7 @@ edges: [in -> out]
             Math.min(flushes, last.flushes + flushesPerRecordMax);
         },
       });
-      const lines = others.flatMap(({ process }) =>
-        process.lines
-      );
+      const lines = others.flatMap(({ process }) => process.lines);
       assertEquals(
         lines.filter((line) => line.includes("Handing the lead over")),
         [],

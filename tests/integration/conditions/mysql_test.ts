@@ -46,10 +46,10 @@ for (const flavor of flavors) {
       await router.apply(JSON.stringify({
         id: "shop",
         enabled: true,
-        stages: [{ id: "read", connector: { mysql } }, {
-          id: "copy",
-          connector: { postgres },
-        }],
+        stages: [
+          { id: "read", connector: { mysql } },
+          { id: "copy", connector: { postgres } },
+        ],
         edges: ["read -> copy"],
       }));
       const ids = () =>

@@ -148,11 +148,10 @@ Deno.test("an existing column with an inferred number type takes a text, and kee
       table: "t",
       ...mode,
     });
-    assertEquals(folder.rows(file, "select * from t"), [[1, 80, 1.5], [
-      2,
-      "none",
-      "",
-    ]]);
+    assertEquals(folder.rows(file, "select * from t"), [
+      [1, 80, 1.5],
+      [2, "none", ""],
+    ]);
   }
 });
 
@@ -186,9 +185,10 @@ Deno.test("an error in JSON is data if it fits its target", async () => {
     Error,
     "status 200",
   );
-  assertEquals(folder.rows("a.db", "select * from health"), [["error"], [
-    "error",
-  ]]);
+  assertEquals(folder.rows("a.db", "select * from health"), [
+    ["error"],
+    ["error"],
+  ]);
   await assertRejects(
     () => run({ status: "error" }, "orders.csv", replace),
     Error,

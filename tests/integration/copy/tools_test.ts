@@ -77,8 +77,8 @@ async function saveColumns(
   const entries = columns.map(async ({ name, type }) => {
     const [row] = await sql`
       select json_agg(${sql(name)}::text order by id) as texts from ${
-      sql(table)
-    }`;
+        sql(table)
+      }`;
     return [name, [type, row!.texts]];
   });
   const json = JSON.stringify(Object.fromEntries(await Promise.all(entries)));

@@ -29,11 +29,10 @@ const lending = `
   create type state as enum ('new', 'worn'); create domain year as int check (value > 1900);
   create function touch() returns trigger language plpgsql as 'begin return new; end';
   ${
-  tables.map((it) =>
-    `create sequence ${it}_seq; create table ${it} (
-      id int primary key default nextval('${it}_seq'::text), state state, made year);`
-  ).join("")
-}
+    tables.map((it) => `create sequence ${it}_seq; create table ${it} (
+      id int primary key default nextval('${it}_seq'::text), state state, made year);`)
+      .join("")
+  }
   create view worn as select * from tools where state = 'worn';
   create table visits (id serial, day date) partition by range (day);
   create table all_visits partition of visits default;

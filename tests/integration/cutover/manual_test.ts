@@ -86,8 +86,9 @@ testOrSkip(postgresMissing, "the manual's cutover", async () => {
     insert into orders (customer) select id from added
     returning customer, state, (select note from history)`;
   assertEquals(row, { customer: 2, state: "new", note: "kept" });
-  assertEquals([
-    ...await target`select convalidated from pg_constraint where contype = 'f'`,
-  ], [{ convalidated: true }]);
+  assertEquals(
+    [...await target`select convalidated from pg_constraint where contype = 'f'`],
+    [{ convalidated: true }],
+  );
   assertEquals(await server.count("pg_replication_slots"), 0);
 });

@@ -60,9 +60,12 @@ for (const isPrepared of Deno.args.includes("long") ? [false, true] : []) {
       await moving.source`drop table old`;
       await moving.cutover(0);
       await moving.assertEqualData();
-      assertEquals([...await moving.target`table conveyor.kept_logs_old_1`], [{
-        day: 1,
-      }]);
+      assertEquals(
+        [...await moving.target`table conveyor.kept_logs_old_1`],
+        [{
+          day: 1,
+        }],
+      );
     },
   );
 }
@@ -162,8 +165,9 @@ testOrSkip(
     await moving.cutover(0);
     await moving.assertEqualData();
     await moving.assertEqualDumps();
-    assertEquals([...await moving.target`table conveyor.kept_dropped_1`], [
-      { id: 3, size: "ccc" },
-    ]);
+    assertEquals(
+      [...await moving.target`table conveyor.kept_dropped_1`],
+      [{ id: 3, size: "ccc" }],
+    );
   },
 );

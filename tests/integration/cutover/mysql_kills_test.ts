@@ -96,9 +96,10 @@ for (const flavor of Deno.args.includes("long") ? flavors : []) {
         await assertRejects(() => application.query("delete from notes"));
       };
       await write();
-      await moving.mirror({ url: from.url.replace("owner", "reader") }, {
-        foreign_keys: "at_switch",
-      });
+      await moving.mirror(
+        { url: from.url.replace("owner", "reader") },
+        { foreign_keys: "at_switch" },
+      );
       await t.step("the rights are named before", () => grantFreeze(moving));
 
       await t.step("a switch that fails opens the source", async () => {

@@ -267,12 +267,15 @@ async function optionsApply(create: Create): Promise<void> {
       unique key OfPost (Parent), constraint OfPost foreign key (Parent) references Posts (Id)) auto_increment = 30`,
     "insert into Levels values (1)",
   );
-  await moving.mirror({}, {
-    lower_case: true,
-    tinyint1: "boolean",
-    unsigned_bigint: "bigint",
-    time_zone: "Europe/Berlin",
-  });
+  await moving.mirror(
+    {},
+    {
+      lower_case: true,
+      tinyint1: "boolean",
+      unsigned_bigint: "bigint",
+      time_zone: "Europe/Berlin",
+    },
+  );
   await moving.source("insert into Posts (Level) values (1)");
   const reason = reasonOf(
     await moving.cutover(78, "--prepare"),

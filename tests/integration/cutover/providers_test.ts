@@ -198,20 +198,26 @@ for (const [from, to] of versions) {
         postgres(moving.targetUrl.replace("mover", "web")),
         (sql) => sql.end(),
       );
-      assertEquals([
-        ...await web`
+      assertEquals(
+        [
+          ...await web`
         insert into orders (email) values ('bo@example.com')
         returning id, buyer, (select email from orders where email operator(addons.=) 'ada@example.com'), current_setting('search_path') as path,
           current_setting('statement_timeout') as timeout`,
-      ], [{
-        ...{ id: 2, buyer: 1, email: "Ada@example.com" },
-        ...{ path: '"Odd, Name", public', timeout: "7s" },
-      }]);
+        ],
+        [{
+          ...{ id: 2, buyer: 1, email: "Ada@example.com" },
+          ...{ path: '"Odd, Name", public', timeout: "7s" },
+        }],
+      );
       await assertRejects(() => web`delete from orders`, "permission denied");
-      assertEquals([
-        ...await target`select count::int, to_regclass('scratch') as scratch,
+      assertEquals(
+        [
+          ...await target`select count::int, to_regclass('scratch') as scratch,
           to_regnamespace('vault') as vault, similarity('a', 'a') from reports.totals`,
-      ], [{ count: 2, scratch: null, vault: null, similarity: 1 }]);
+        ],
+        [{ count: 2, scratch: null, vault: null, similarity: 1 }],
+      );
     });
   });
 }

@@ -38,10 +38,13 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
   const { source, target } = moving;
   await moving.createEveryObject();
   await target`create table own as select 1 as id`;
-  await moving.mirror({}, {
-    url: moving.targetUrl.replace("127.0.0.1", "localhost"),
-    tls: { ca: await Deno.readTextFile(`${tlsFolder}/ca.pem`) },
-  });
+  await moving.mirror(
+    {},
+    {
+      url: moving.targetUrl.replace("127.0.0.1", "localhost"),
+      tls: { ca: await Deno.readTextFile(`${tlsFolder}/ca.pem`) },
+    },
+  );
 
   await t.step(
     "--prepare builds the schema, and the mirror goes on",
@@ -69,11 +72,14 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
     "the switch leaves equal dumps, rows and sequences",
     async () => {
       const { phase, copies } = await moving.cutover(0);
-      assertEquals([phase, copies], ["switched", [
-        "public.cache",
-        "public.history",
-        "large objects",
-      ]]);
+      assertEquals(
+        [phase, copies],
+        ["switched", [
+          "public.cache",
+          "public.history",
+          "large objects",
+        ]],
+      );
       assertEquals(await moving.hasSlot(), false);
       assertEquals(
         router.process.lines.filter((line) => line.includes("takes room")),
@@ -84,9 +90,10 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
       await moving.assertEqual(
         "select lo_get(4711), setconfig from pg_db_role_setting, pg_database d where d.oid = setdatabase and datname = current_database()",
       );
-      assertEquals([
-        ...await target`select count(joined)::int from conveyor.kept_customers_1`,
-      ], [{ count: 21 }]);
+      assertEquals(
+        [...await target`select count(joined)::int from conveyor.kept_customers_1`],
+        [{ count: 21 }],
+      );
     },
   );
 
@@ -95,9 +102,10 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
     async () => {
       await target`insert into jobs default values`;
       await moving.cutover(0);
-      assertEquals([
-        ...await target`select id, nextval('jobs_id_seq') from jobs`,
-      ], [{ id: 21, nextval: "22" }]);
+      assertEquals(
+        [...await target`select id, nextval('jobs_id_seq') from jobs`],
+        [{ id: 21, nextval: "22" }],
+      );
       await source`update animals set name = 'late'`;
       await source`select lo_put(4711, 0, 'L')`;
       assertStringIncludes(

@@ -43,8 +43,9 @@ const shop = `
   insert into log values ('Kept');
   create materialized view daily as select at::date::text as day, wait::text, to_tsvector(note)::text as words,
     clean(note), current_setting('app.tenant') as tenant, 1 / (select count(*) from log) as part from orders`;
-const order = (id: number) =>
-  `insert into orders values (${id}, '2026-02-03 21:00', '2026-02-03', '-1 day +2 hours', array['a', null], 1 / 3.0,
+const order = (
+  id: number,
+) => `insert into orders values (${id}, '2026-02-03 21:00', '2026-02-03', '-1 day +2 hours', array['a', null], 1 / 3.0,
     current_setting('app.tenant'), 'The Cats')`;
 
 async function withNewSession(url: string, query: string): Promise<object[]> {

@@ -122,8 +122,9 @@ testOrSkip(
     await using router = await HostedRouter.start();
     await using moving = await MySqlMoving.create("shop", router, from, server);
     const { target } = moving;
-    const items = (ofA: string) =>
-      `create table items (id int primary key, a int, b int,
+    const items = (
+      ofA: string,
+    ) => `create table items (id int primary key, a int, b int,
         constraint of_a foreign key (a) references kinds (id) ${ofA},
         constraint "Of b" foreign key (b) references kinds (id) on delete cascade on update cascade)`;
     await moving.source(

@@ -66,8 +66,8 @@ testOrSkip(
             connector: { postgres: { url: "\${env:DATABASE}", tables: ["*"], existing_rows: true } }
           - id: write
             connector: { postgres: { url: "${
-          postgres.url.replace(/\/\w*$/, "/copy")
-        }", mirror: true } }
+              postgres.url.replace(/\/\w*$/, "/copy")
+            }", mirror: true } }
         edges: [read -> write]`;
         await cluster.apply(file("First"));
         await open("view=pipeline&pipeline=shop");

@@ -281,8 +281,8 @@ testOrSkip(
         - { id: gate, transform: gate }
         - id: write
           connector: { postgres: { url: "${
-      postgres.url.replace(/\/\w*$/, "/copy")
-    }", mirror: true } }
+            postgres.url.replace(/\/\w*$/, "/copy")
+          }", mirror: true } }
       edges: [read -> gate -> write]`);
     let page = await site.open("");
     await shows(page, ".bar .badge", "1 table to copy");

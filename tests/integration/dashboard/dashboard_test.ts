@@ -277,11 +277,14 @@ async function makeDeadLetters(
   await admin.createPipeline({
     id: markup,
     enabled: true,
-    stages: [{ id: "in", source: "numbers" }, {
-      id: "out",
-      sink: "absent",
-      onUnavailable: UnavailablePolicy.DeadLetter,
-    }],
+    stages: [
+      { id: "in", source: "numbers" },
+      {
+        id: "out",
+        sink: "absent",
+        onUnavailable: UnavailablePolicy.DeadLetter,
+      },
+    ],
     edges: [edge("in", "out")],
   });
   await using source = await SourceClient.connect(url, "numbers", {
@@ -407,7 +410,7 @@ async function fitsPhone(page: Page): Promise<void> {
   await page.setViewportSize({ width: 390, height: 800 });
   await until(async () =>
     Number(await page.locator(".graph > svg").first().getAttribute("width")) <
-      360
+    360
   );
   assertEquals(
     await page.evaluate("document.documentElement.scrollWidth"),

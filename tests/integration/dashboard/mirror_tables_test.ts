@@ -39,8 +39,8 @@ function mirrorOf({ url }: PostgresServer, isGated = false): string {
       ${isGated ? "- { id: gate, transform: gate }" : ""}
       - id: write
         connector: { postgres: { url: "${
-    url.replace(/\/\w*$/, "/copy")
-  }", mirror: true } }
+          url.replace(/\/\w*$/, "/copy")
+        }", mirror: true } }
     edges: [read -> ${isGated ? "gate -> " : ""}write]`;
 }
 

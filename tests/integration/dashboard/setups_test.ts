@@ -186,10 +186,10 @@ testOrSkip(
       await click(page, "Log out operator");
       await hides(page, "pre.file", "id: pay");
       await shows(page, ".bar .badge", "paused");
-      assertEquals([await page.locator("main button").count(), faults], [
-        0,
-        [],
-      ]);
+      assertEquals(
+        [await page.locator("main button").count(), faults],
+        [0, []],
+      );
     }),
 );
 

@@ -40,10 +40,9 @@ Deno.test("records that fail become dead letters, and the rest of their batches 
     assertEquals(letter.nodeId, 1n);
     assertEquals(await letters.get(letter.deadLetterId), letter);
   }
-  const page = await Array.fromAsync(letters.list({}, {
-    pageSize: 3,
-    pageToken: kept[1]!.deadLetterId,
-  }));
+  const page = await Array.fromAsync(
+    letters.list({}, { pageSize: 3, pageToken: kept[1]!.deadLetterId }),
+  );
   assertEquals(numbersOf(page), [300, 400, 500]);
   const { count, counts } = await letters.stats();
   assertEquals([count, counts.length, counts[0]?.count], [10n, 1, 10n]);

@@ -119,9 +119,11 @@ Deno.test("an empty list of ids, or an empty text, never means all", async () =>
     "selects 3",
   );
   for (
-    const unset of [{ search: "" }, { search: undefined }, {
-      deadLetterIds: undefined,
-    }]
+    const unset of [
+      { search: "" },
+      { search: undefined },
+      { deadLetterIds: undefined },
+    ]
   ) await assertRejects(() => letters.discard({ pipelineId, ...unset }, yes));
 
   const channel = await RouterChannel.connect(shop.setup.url);

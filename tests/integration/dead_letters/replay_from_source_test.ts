@@ -84,9 +84,10 @@ async function begin(
 
 Deno.test("a replay from the source runs the mended transform once, also after failed replays", async () => {
   await using run = await begin([100]);
-  assertEquals([await run.replay(false), await run.replay(true)], [[Failed], [
-    Failed,
-  ]]);
+  assertEquals(
+    [await run.replay(false), await run.replay(true)],
+    [[Failed], [Failed]],
+  );
   assertEquals(await run.kept(), [500]);
   Object.assign(run.state, { factors: [10], refuses: false });
   assertEquals(await run.replay(true), [Settled]);

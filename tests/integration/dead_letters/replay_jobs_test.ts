@@ -111,10 +111,10 @@ Deno.test("a replay starts the rest after its caller has left, but not after a c
     await until(async () => (await countsOf(shop))[0].at(-1) === "ended");
     const open = isCancelled ? 200 : 0;
     assertEquals(await countsOf(shop), [[1_200 - open, 0, 0, open, "ended"]]);
-    assertEquals([shop.ledger.got.length, await shop.count()], [
-      1_200 - open,
-      open,
-    ]);
+    assertEquals(
+      [shop.ledger.got.length, await shop.count()],
+      [1_200 - open, open],
+    );
   }
 });
 

@@ -88,10 +88,10 @@ async function pushedRecord({ cluster, admin, as }: World): Promise<void> {
     /payload_text: "2".*pipeline_id: shop-pushed.*stage_id: out.*no price/s,
   );
   for (
-    const [caller, reason] of [[viewer, /operator/], [
-      stranger,
-      /no stage holds/,
-    ]] as const
+    const [caller, reason] of [
+      [viewer, /operator/],
+      [stranger, /no stage holds/],
+    ] as const
   ) {
     const { stdout, stderr } = await caller(...get);
     assertEquals(stdout, "");
@@ -251,9 +251,11 @@ for (const failure of ["gets a 504", "breaks the connection"]) {
     await once(server, "listening");
     await using router = await HostedRouter.start();
     const http = { url: `http://127.0.0.1:${server.address().port}` };
-    const pipeline = chain("hooks", { source: "hooks" }, {
-      connector: { http },
-    });
+    const pipeline = chain(
+      "hooks",
+      { source: "hooks" },
+      { connector: { http } },
+    );
     await router.apply(JSON.stringify(pipeline));
     await using source = await SourceClient.connect(router.url, "hooks");
     const pushed = source.push(

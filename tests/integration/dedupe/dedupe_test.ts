@@ -13,8 +13,9 @@ import {
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import { until } from "../../fixtures/time/until.ts";
 
-const pipeline = (within: string) =>
-  `{ id: p, enabled: true, edges: [read -> new -> write], stages: [
+const pipeline = (
+  within: string,
+) => `{ id: p, enabled: true, edges: [read -> new -> write], stages: [
     { id: read, connector: { file: { path: in.jsonl, follow: true } } },
     { id: new, dedupe: { key: json.id, within: ${within} } },
     { id: write, connector: { file: { path: out.jsonl } }, batch: { max_records: 50 } }] }`;
@@ -116,8 +117,9 @@ Deno.test("a dedupe stage behind a buffer drops the duplicates of a producer wit
 Deno.test("a reset of a buffer sends again what has passed a blocked record", async () => {
   await using router = await HostedRouter.start();
   const files = new Files(router);
-  const pipeline = (badId: number) =>
-    `{ id: p, enabled: true, buffer: { disk: { keep: 1h, partitions: 1 } },
+  const pipeline = (
+    badId: number,
+  ) => `{ id: p, enabled: true, buffer: { disk: { keep: 1h, partitions: 1 } },
       edges: [in -> new -> write, check -> other,
         { from_stage: in, to_stage: check, condition: { expression: record.json.id == 2 } }],
       stages: [

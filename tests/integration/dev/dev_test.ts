@@ -15,8 +15,9 @@ stages: [{ id: in, source: shop }, { id: out, connector: stdout }]
 edges: [in -> out]`;
 
 /** Its child ignores SIGTERM. */
-const script = (word: string) =>
-  `(trap '' TERM; exec sleep 600) >/dev/null 2>&1 &
+const script = (
+  word: string,
+) => `(trap '' TERM; exec sleep 600) >/dev/null 2>&1 &
 trap 'echo drained; exit' TERM
 echo "${word} pid $$ pid $! at $CONVEYOR_ROUTER" >&2
 wait`;

@@ -117,10 +117,11 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
       aliases: { rolls: { is_write_index: true } },
     });
     for (
-      const [index, warning] of [["rolls", /^[^\n]*rollover.*rolls-1/s], [
-        "f-{{date}}",
-        /ingestion/,
-      ], ["rolls-1", /^$/]] as const
+      const [index, warning] of [
+        ["rolls", /^[^\n]*rollover.*rolls-1/s],
+        ["f-{{date}}", /ingestion/],
+        ["rolls-1", /^$/],
+      ] as const
     ) {
       const stage = stageOf();
       await using sink = await openSink(driver, options(index), stage);

@@ -169,10 +169,14 @@ export async function versionSteps(
     await put("fenced", 100);
     proxy.requests.length = 0;
     const ended = new ConveyorError(Code.Unavailable, "lease");
-    await using sink = await open("fenced", {}, {
-      checkLease: () =>
-        proxy.requests.length > 0 ? Promise.reject(ended) : Promise.resolve(),
-    });
+    await using sink = await open(
+      "fenced",
+      {},
+      {
+        checkLease: () =>
+          proxy.requests.length > 0 ? Promise.reject(ended) : Promise.resolve(),
+      },
+    );
     await assertRejects(() => sink.write([row(1, "old")]), Error, "lease");
     assertEquals(await values("fenced"), ["foreign"]);
   });

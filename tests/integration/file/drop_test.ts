@@ -52,10 +52,10 @@ for (const follow of [true, false]) {
       for (const record of source.records) {
         source.files.stored(record.cursor);
         await source.read();
-        assertEquals([namesIn(folder), source.files.isDone], [
-          ["a.csv"],
-          false,
-        ]);
+        assertEquals(
+          [namesIn(folder), source.files.isDone],
+          [["a.csv"], false],
+        );
       }
       await settle(source);
       assertEquals([namesIn(folder), source.files.isDone], [[], !follow]);

@@ -268,9 +268,11 @@ Deno.test("run and test read a log as its source does, and a sample as it is", (
     append(path, `${cri("oPa", "eFb", "oFc")}broken\n${cri("eF d", "oFe")}`);
     Deno.utimeSync(path, 1, 1);
     for (
-      const given of [container, { ...container, multiline }, {
-        multiline: { first_line: "stdout" },
-      }]
+      const given of [
+        container,
+        { ...container, multiline },
+        { multiline: { first_line: "stdout" } },
+      ]
     ) {
       using source = new Follower(path, "", { ...given, follow: false });
       await source.read();

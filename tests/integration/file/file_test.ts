@@ -69,8 +69,7 @@ Deno.test("file needs a grant for the target of a link", async () => {
   Deno.mkdirSync(`${router.folder}/in`);
   Deno.writeTextFileSync(`${router.folder}/outside`, "1\n");
   Deno.symlinkSync("../outside", `${router.folder}/in/link`);
-  const copy = (from: string, to: string) =>
-    `id: copy
+  const copy = (from: string, to: string) => `id: copy
 stages:
   - { id: read, connector: { file: { path: "in/${from}" } } }
   - { id: write, connector: { file: { path: "in/${to}" } } }

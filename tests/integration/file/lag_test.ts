@@ -10,10 +10,10 @@ Deno.test("the lag of file follows a rotation, and counts a cut file from its st
     await Deno.writeTextFile(path, "one\ntwo\nthree\n");
     await using source = await sourceOf("file", { path, follow: true });
     const [cursor] = await source.cursors(1);
-    assertEquals([await source.lagAfter(), await source.lagAfter(cursor)], [
-      14,
-      10,
-    ]);
+    assertEquals(
+      [await source.lagAfter(), await source.lagAfter(cursor)],
+      [14, 10],
+    );
     await Deno.rename(path, `${path}.1`);
     await Deno.writeTextFile(path, "four\n");
     assertEquals(await source.lagAfter(cursor), 15);

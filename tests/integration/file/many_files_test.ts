@@ -35,10 +35,10 @@ for (const follow of [true, false]) {
       using second = new Follower(`${folder}/*`, first.records[2_345]!.cursor, {
         follow,
       });
-      assertEquals([await readAll(second), second.gaps], [
-        names.slice(2_346),
-        [],
-      ]);
+      assertEquals(
+        [await readAll(second), second.gaps],
+        [names.slice(2_346), []],
+      );
       assertEquals(second.keys, first.keys.slice(2_346));
     }));
 }

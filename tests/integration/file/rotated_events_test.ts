@@ -46,9 +46,11 @@ Deno.test("a rotation at any line gives the same events, from each cursor and wi
       Deno.mkdirSync(`${folder}/${seed}`);
       const pick = <T>(...some: T[]): T =>
         some[Math.floor(random() * some.length)]!;
-      const given = [container, { ...container, multiline }, {
-        multiline,
-      }][seed % 3]!;
+      const given = [
+        container,
+        { ...container, multiline },
+        { multiline },
+      ][seed % 3]!;
       const lines = Array.from({ length: 12 }, (_, n) => {
         const text = `${pick("", " ", " ")}${n}`;
         if (!("format" in given)) return `${text}\n`;

@@ -107,10 +107,10 @@ Deno.test("a folder in a zip keeps its type beside the cells of CSV", async () =
     store: { connector: { sqlite } },
   }).once();
   using database = new DatabaseSync(`${folder.path}/out.db`);
-  assertEquals({ ...database.prepare("select * from t").get() }, {
-    n: 1,
-    version: "1.10",
-  });
+  assertEquals(
+    { ...database.prepare("select * from t").get() },
+    { n: 1, version: "1.10" },
+  );
 });
 
 Deno.test("delete keeps a file with an unread member, also after a restart", () =>

@@ -41,14 +41,18 @@ async function inClosure(): Promise<Outcome> {
   const ask = asking([]);
   const result = await runOnce<{ text: string }>({
     id: "p",
-    stages: [source, {
-      id: "ask",
-      retry,
-      function: (record) => {
-        ask(record.json.text);
-        return record;
+    stages: [
+      source,
+      {
+        id: "ask",
+        retry,
+        function: (record) => {
+          ask(record.json.text);
+          return record;
+        },
       },
-    }, { id: "out", sink: ({ json }) => arrived.push(json.text) }],
+      { id: "out", sink: ({ json }) => arrived.push(json.text) },
+    ],
     edges: ["in -> ask -> out"],
   });
   return [arrived, result.reasons];

@@ -37,17 +37,21 @@ async function sendAll(
       recordType: `${numberOf(record)}.${part}`,
     })));
   await setup.transform("same", (record) => record);
-  await setup.sink("store", {
-    writeBatch: (records: readonly Record[]) => {
-      for (const { id, recordType } of records) {
-        const key = id!.idempotencyKey.toHex();
-        assertEquals(kept.get(key) ?? recordType, recordType);
-        kept.set(key, recordType);
-      }
-      if (left-- > 0) throw new ConveyorError(Code.Unavailable, "too late");
-      return Promise.resolve();
+  await setup.sink(
+    "store",
+    {
+      writeBatch: (records: readonly Record[]) => {
+        for (const { id, recordType } of records) {
+          const key = id!.idempotencyKey.toHex();
+          assertEquals(kept.get(key) ?? recordType, recordType);
+          kept.set(key, recordType);
+        }
+        if (left-- > 0) throw new ConveyorError(Code.Unavailable, "too late");
+        return Promise.resolve();
+      },
     },
-  }, { capabilities: ["exactly_once"] });
+    { capabilities: ["exactly_once"] },
+  );
   await (await setup.admin()).createPipeline(line("split", "same", "store"));
   const source = await setup.source();
   assertEquals(statuses(await source.push(keyed(300))), { Accepted: 300 });

@@ -20,10 +20,14 @@ async function post(port: number, n: number): Promise<number> {
   const plain = bodyOf(`post ${n}`);
   const answer = await fetch(`http://127.0.0.1:${port}`, {
     method: "POST",
-    ...[{ body: plain }, { body: ReadableStream.from([plain]) }, {
-      body: gzipSync(plain, { level: 1 }),
-      headers: { "content-encoding": "gzip" },
-    }][n % 3],
+    ...[
+      { body: plain },
+      { body: ReadableStream.from([plain]) },
+      {
+        body: gzipSync(plain, { level: 1 }),
+        headers: { "content-encoding": "gzip" },
+      },
+    ][n % 3],
   });
   await answer.body?.cancel();
   return answer.status;
@@ -47,11 +51,10 @@ Deno.test("a router with a memory limit refuses senders before a dead sink, and 
     await router.apply(JSON.stringify({
       id: `p${n}`,
       enabled: true,
-      stages: [{ id: "in", ...source }, {
-        id: "out",
-        connector: { http: sink },
-        own_keys: true,
-      }],
+      stages: [
+        { id: "in", ...source },
+        { id: "out", connector: { http: sink }, own_keys: true },
+      ],
       edges: ["in -> out"],
     }));
   }

@@ -97,10 +97,10 @@ Deno.test("a record of 32 MiB passes a transform and reaches the sink whole", as
     id: { sequenceNumber: 1n },
     payload,
   }]);
-  assertEquals([outcome?.status, sum], [
-    AckStatus.Accepted,
-    payload.length + 7,
-  ]);
+  assertEquals(
+    [outcome?.status, sum],
+    [AckStatus.Accepted, payload.length + 7],
+  );
 });
 
 Deno.test("an empty batch and a heartbeat do not disturb a push stream", async () => {

@@ -402,9 +402,16 @@ Deno.test("a dry run names the stages that apply refuses until they state own_ke
   // The first reader keeps its keys beside a later one, also under new ids.
   await apply(pipeline("bonus", ["debit"], { sink: "book", own_keys: true }));
   await apply(pipeline("audit", ["debit"], { sink: "book", own_keys: false }));
-  await check([], [{
-    ...pipeline("sales", ["credit"], { id: "book", was: "out", sink: "book" }),
-    was: "next",
-    edges: ["in -> credit -> book"],
-  }]);
+  await check(
+    [],
+    [{
+      ...pipeline("sales", ["credit"], {
+        id: "book",
+        was: "out",
+        sink: "book",
+      }),
+      was: "next",
+      edges: ["in -> credit -> book"],
+    }],
+  );
 });

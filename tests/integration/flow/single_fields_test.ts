@@ -161,8 +161,8 @@ testOrSkip(stubsMissing(), "Python reads whole ids", async () => {
 import common_pb2
 from google.protobuf.json_format import MessageToJson
 print(MessageToJson(common_pb2.RecordBatch.FromString(bytes.fromhex("${
-    (await delivered()).toHex()
-  }"))))`);
+  (await delivered()).toHex()
+}"))))`);
   assertWholeIds(await new Response(python.stdout).json());
 });
 

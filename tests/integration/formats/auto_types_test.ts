@@ -77,9 +77,10 @@ Deno.test(`SEED=${seed}: tables of several locales arrive as typed, also in a se
   const sources = Object.fromEntries(
     locales.map((id) => [id, file({ path: `${id}.csv`, types: "auto" })]),
   );
-  using folder = new OnceFolder().pipeline({ ...sources, store }, {
-    edges: locales.map((id) => `${id} -> store`),
-  });
+  using folder = new OnceFolder().pipeline(
+    { ...sources, store },
+    { edges: locales.map((id) => `${id} -> store`) },
+  );
   for (const run of ["first", "second"]) {
     const all = locales.flatMap((locale, k) => {
       const rows = tableOf(random)
@@ -132,9 +133,10 @@ Deno.test("a pipe gets the first NA and the first thousands after its sample", a
 
 Deno.test("a router that restarts inside a file reads its rest as it has read its start", async () => {
   using folder = new OnceFolder()
-    .pipeline({ read: file({ path: "in.csv", types: "auto" }), store: table }, {
-      enabled: true,
-    })
+    .pipeline(
+      { read: file({ path: "in.csv", types: "auto" }), store: table },
+      { enabled: true },
+    )
     .write("in.csv", "id;n;day\n1;9,5;31/01/2024\n");
   const serve = "serve --listen-addr 127.0.0.1:0 --http-addr off --data-dir d";
   for (const id of [1, 2]) {

@@ -84,9 +84,10 @@ Deno.test("a given schema reads cells, in files and in messages", async () => {
     ])),
   };
   using folder = new OnceFolder()
-    .pipeline({ read: file({ path: "in.csv" }), ...sinks }, {
-      edges: Object.keys(sinks).map((id) => `read -> ${id}`),
-    })
+    .pipeline(
+      { read: file({ path: "in.csv" }), ...sinks },
+      { edges: Object.keys(sinks).map((id) => `read -> ${id}`) },
+    )
     .write("in.csv", 'ok,n,day,note\nTrue,.5,1970-01-02,\nf,,1970-01-03,""\n');
   await folder.once();
   for (const format of formats) {

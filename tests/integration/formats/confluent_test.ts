@@ -97,9 +97,11 @@ testOrSkip(missing, "Confluent's client and Apicurio", async (t) => {
           key_schema: {},
         };
         await router.apply(
-          line(`in-${type}`, { kafka: source }, {
-            file: { path: `${type}.jsonl` },
-          }),
+          line(
+            `in-${type}`,
+            { kafka: source },
+            { file: { path: `${type}.jsonl` } },
+          ),
         );
         const found = await linesOf(`${type}.jsonl`, 4);
         const wanted = [...payloads, ...payloads.map(withMore)];
@@ -143,9 +145,11 @@ testOrSkip(missing, "Confluent's client and Apicurio", async (t) => {
             value_schema: { ...choice, file },
           };
           await router.apply(
-            line(`${topic}-${version}`, {
-              file: { path, record_type: `k${version}` },
-            }, { kafka: sink }),
+            line(
+              `${topic}-${version}`,
+              { file: { path, record_type: `k${version}` } },
+              { kafka: sink },
+            ),
           );
           await until(async () =>
             (await messagesOf(kafka, topic)).length === 2 * version

@@ -73,15 +73,18 @@ Deno.test("folders add no column to an earlier table or Parquet folder, unless a
     require_empty: false,
   };
   const load = async (id: number, source: object, code = 0) => {
-    await folder.write("in/year=2026/a.csv", `id\n${id}\n`).pipeline({
-      read: { connector: { file: { path: "in/", ...source } } },
-      store: { connector: { sqlite } },
-      write: {
-        connector: {
-          file: { folder: "out", format: "parquet", require_empty: false },
+    await folder.write("in/year=2026/a.csv", `id\n${id}\n`).pipeline(
+      {
+        read: { connector: { file: { path: "in/", ...source } } },
+        store: { connector: { sqlite } },
+        write: {
+          connector: {
+            file: { folder: "out", format: "parquet", require_empty: false },
+          },
         },
       },
-    }, { edges: ["read -> store", "read -> write"] }).once("", code);
+      { edges: ["read -> store", "read -> write"] },
+    ).once("", code);
     using files = new Follower(`${out}/*`);
     const row = database.prepare("select * from orders order by id desc").get();
     return [{ ...row }, (await files.read()).sort().at(-1)];

@@ -220,10 +220,13 @@ testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
       merger.add(`${n}.parquet`, file, "");
     }
     await merger.close();
-    const uploads = await ask({
-      uploads: "",
-      prefix: `0-${digest(["0.parquet", "1.parquet"]).slice(0, 16)}.parquet`,
-    }, {});
+    const uploads = await ask(
+      {
+        uploads: "",
+        prefix: `0-${digest(["0.parquet", "1.parquet"]).slice(0, 16)}.parquet`,
+      },
+      {},
+    );
     return {
       log: stage.logged.join(),
       uploads: textOf(uploads.body).split("<Upload>").length - 1,

@@ -268,8 +268,10 @@ testOrSkip(
       }
       const column = await readers(folder, runs.map(({ path }) => path));
       for (const { name, load: { type, values }, path } of runs) {
-        await t.step(name, () =>
-          assertEquals(column(path, "v"), [type, values, values, values]));
+        await t.step(
+          name,
+          () => assertEquals(column(path, "v"), [type, values, values, values]),
+        );
       }
     }),
 );

@@ -79,9 +79,11 @@ Deno.test("a pipeline fills a Parquet file beyond the usual window, and another 
   });
   using folder = new OnceFolder().write("in.jsonl", `${lines.join("\n")}\n`)
     .pipeline(
-      stages("in.jsonl", { folder: "out", format: "parquet" }, {
-        batch: { linger: "60s", max_records: 50_000, max_bytes: 24 << 20 },
-      }),
+      stages(
+        "in.jsonl",
+        { folder: "out", format: "parquet" },
+        { batch: { linger: "60s", max_records: 50_000, max_bytes: 24 << 20 } },
+      ),
     );
   await folder.once();
   assertEquals(folder.names("out").length, 1);

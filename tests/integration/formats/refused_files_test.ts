@@ -145,9 +145,12 @@ Deno.test("a plain file named .gz gets no row until it is moved away", async () 
   Deno.renameSync(`${folder.path}/all.jsonl.gz`, `${folder.path}/old.jsonl`);
   await conveyor(folder, line);
   const packed = Deno.readFileSync(`${folder.path}/all.jsonl.gz`);
-  assertEquals([folder.lines("old.jsonl"), `${gunzipSync(packed)}`], [[
-    '{"n":0}',
-  ], '{"n":1}\n']);
+  assertEquals(
+    [folder.lines("old.jsonl"), `${gunzipSync(packed)}`],
+    [[
+      '{"n":0}',
+    ], '{"n":1}\n'],
+  );
 });
 
 Deno.test("an array in a file of JSON lines names the format", async () => {

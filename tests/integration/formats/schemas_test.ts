@@ -31,24 +31,30 @@ testOrSkip(
     };
     const listen = `127.0.0.1:${freePort()}`;
     const lines = [
-      [{ file: { path: "in.jsonl" } }, {
-        nats: {
-          servers,
-          subject: "orders",
-          subject_suffix: "json.kind",
-          registry,
-          value_schema,
+      [
+        { file: { path: "in.jsonl" } },
+        {
+          nats: {
+            servers,
+            subject: "orders",
+            subject_suffix: "json.kind",
+            registry,
+            value_schema,
+          },
         },
-      }],
-      [{ nats: { servers, stream: "orders", registry } }, {
-        redis: { ...stream, value_schema },
-      }],
-      [{ redis: stream }, {
-        http: { url: `http://${listen}`, registry, value_schema },
-      }],
-      [{ http: { listen, format: "raw", registry } }, {
-        file: { path: "out.jsonl" },
-      }],
+      ],
+      [
+        { nats: { servers, stream: "orders", registry } },
+        { redis: { ...stream, value_schema } },
+      ],
+      [
+        { redis: stream },
+        { http: { url: `http://${listen}`, registry, value_schema } },
+      ],
+      [
+        { http: { listen, format: "raw", registry } },
+        { file: { path: "out.jsonl" } },
+      ],
     ];
     const text = `${payloads.join("\n")}\n`;
     Deno.writeTextFileSync(`${router.folder}/in.jsonl`, text);
@@ -80,7 +86,7 @@ testOrSkip(
     mock.intercept = () => undefined;
     await until(async () =>
       await Deno.readTextFile(`${router.folder}/out.jsonl`).catch(() => "") ===
-        text
+      text
     );
     await using client = await DeadLetterClient.connect(router.url);
     const letters = await Array.fromAsync(client.list({}));

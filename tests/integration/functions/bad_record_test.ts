@@ -62,11 +62,12 @@ edges: [in -> ask -> out]`);
   };
 
   for (
-    const [status, hasKeys, via] of [[500, true, ""], [502, false, ""], [
-      503,
-      true,
-      "",
-    ], [504, false, "+"]] as const
+    const [status, hasKeys, via] of [
+      [500, true, ""],
+      [502, false, ""],
+      [503, true, ""],
+      [504, false, "+"],
+    ] as const
   ) {
     await t.step(`${status} for all records, and then for one`, async () => {
       api.requests.length = 0;

@@ -79,10 +79,12 @@ export default (r) => {
 });
 
 Deno.test("a file imports a CommonJS package, and an error in the package names the user's line", async () => {
-  const bundle = await stored({ file: "lib/f.ts" }, {
-    "package.json": '{ "dependencies": { "absent": "file:absent.tgz" } }',
-    "lib/util.ts": util,
-    "lib/f.ts": `import { parse } from "${manifest.imports.yaml}";
+  const bundle = await stored(
+    { file: "lib/f.ts" },
+    {
+      "package.json": '{ "dependencies": { "absent": "file:absent.tgz" } }',
+      "lib/util.ts": util,
+      "lib/f.ts": `import { parse } from "${manifest.imports.yaml}";
 import { shout } from "./util.ts";
 const ready = await Promise.resolve("ready");
 export default (r) => {
@@ -90,7 +92,8 @@ export default (r) => {
   if (a === "own") throw new Error(ready);
   return { text: shout(a) };
 };`,
-  });
+    },
+  );
   await using it = hosted(bundle);
   const results = await resultsOf(it, ["a: b", "a: util", "a: own", "a: ["]);
   assertEquals(results.slice(0, 3), [

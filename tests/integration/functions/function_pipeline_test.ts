@@ -147,10 +147,10 @@ Deno.test("a router without the permission names the flag, and works with it", a
 Deno.test("ctl push says what it could not push, and ctl tail prints what passes", async () => {
   await using router = await HostedRouter.start();
   const early = await push(router, ["r"]);
-  assertEquals([early.code, early.stdout], [
-    78,
-    "0 records settled, 1 rejected\n",
-  ]);
+  assertEquals(
+    [early.code, early.stdout],
+    [78, "0 records settled, 1 rejected\n"],
+  );
   assertStringIncludes(early.stderr, "Cannot push line 1: no enabled pipeline");
   await router.apply(`
 id: p

@@ -210,9 +210,11 @@ Deno.test("a function whose requests all get 429 tries one record at a time", as
 Deno.test("a server that is silent or cuts its answer makes records wait, and a loop still ends", async () => {
   using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const host = `127.0.0.1:${server.addr.port}`;
-  await using it = calling({ host, url: `http://${host}` }, {}, {
-    timeoutMs: 500,
-  });
+  await using it = calling(
+    { host, url: `http://${host}` },
+    {},
+    { timeoutMs: 500 },
+  );
   const silent = halts(it, 'get("/")', "no answer within the timeout");
   using _first = await server.accept();
   await silent;
@@ -233,9 +235,11 @@ Deno.test("a server that is silent or cuts its answer makes records wait, and a 
 
 Deno.test("stand-ins answer in place of the network", async () => {
   await using api = new LoopbackApi(echo);
-  await using it = calling(api, { rate: 0.001 }, {
-    standIns: [{ url: `${api.url}/a`, body: "stand-in" }],
-  });
+  await using it = calling(
+    api,
+    { rate: 0.001 },
+    { standIns: [{ url: `${api.url}/a`, body: "stand-in" }] },
+  );
   const [found, missing] = await resultsOf(it, ['get("/a")', 'get("/b")']);
   assertEquals([found, api.requests], ["stand-in", []]);
   assertStringIncludes(missing!, `no stand-in answers GET ${api.url}/b`);

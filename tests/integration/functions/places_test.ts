@@ -75,10 +75,10 @@ Deno.test("results go on while requests are open, and a stop repeats none of the
   assert(api.requests.length < 400, "the stop has waited for the whole batch");
   api.answer = () => new Response("fine");
   await folder.once("--data-dir data");
-  assertEquals([answeredIn(folder), api.requests.length], [
-    numbersTo(400),
-    400,
-  ]);
+  assertEquals(
+    [answeredIn(folder), api.requests.length],
+    [numbersTo(400), 400],
+  );
 });
 
 /** Each payload is code. The stage always has further records, but sends only these. */
@@ -138,10 +138,13 @@ Deno.test("a record ends without a next call, and its lost write is reported lat
   await until(() => api.requests.includes("/next"));
   let isLost = false;
   const late = await it.call(codes, () => false, () => isLost = true);
-  assertEquals([early, late, isLost, api.requests], [[], [1], true, [
-    "/put",
-    "/next",
-  ]]);
+  assertEquals(
+    [early, late, isLost, api.requests],
+    [[], [1], true, [
+      "/put",
+      "/next",
+    ]],
+  );
 });
 
 Deno.test("a record that hangs fails although further calls keep coming", async () => {
@@ -248,8 +251,8 @@ Deno.test("a function keeps to a server's limit of open requests", async () => {
   });
   using folder = askingFolder(api, { rows });
   await folder.once();
-  assertEquals([answeredIn(folder), api.requests.length], [
-    numbersTo(rows),
-    rows + 2,
-  ]);
+  assertEquals(
+    [answeredIn(folder), api.requests.length],
+    [numbersTo(rows), rows + 2],
+  );
 });

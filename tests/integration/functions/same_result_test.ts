@@ -64,34 +64,37 @@ async function run(
   using stack = new DisposableStack();
   configureLog({ level: "WARN", write: () => {} });
   stack.defer(configureLog);
-  const { error } = await runOnce({
-    id: "snippets",
-    dead_letter: { connector: { file: { path } } },
-    stages: [
-      { id: "in", source: [...rows.keys()] },
-      {
-        id: "fill",
-        function: (record) => {
-          bySequence.set(record.id!.sequenceNumber, results[record.json]!);
-          return { ...record, ...input, recordType: record.text };
+  const { error } = await runOnce(
+    {
+      id: "snippets",
+      dead_letter: { connector: { file: { path } } },
+      stages: [
+        { id: "in", source: [...rows.keys()] },
+        {
+          id: "fill",
+          function: (record) => {
+            bySequence.set(record.id!.sequenceNumber, results[record.json]!);
+            return { ...record, ...input, recordType: record.text };
+          },
         },
-      },
-      {
-        id: "snippet",
-        on_error: "dead_letter",
-        retry: { max_attempts: attempts, initial_backoff: "1ms" },
-        ...stage,
-      },
-      {
-        id: "out",
-        sink: ({ id, key, text }) =>
-          bySequence.get(id!.sequenceNumber)!.arrived.push(
-            `${new TextDecoder().decode(key)}=${text}`,
-          ),
-      },
-    ],
-    edges: ["in -> fill -> snippet -> out"],
-  }, { dataDir: `${folder}/data` });
+        {
+          id: "snippet",
+          on_error: "dead_letter",
+          retry: { max_attempts: attempts, initial_backoff: "1ms" },
+          ...stage,
+        },
+        {
+          id: "out",
+          sink: ({ id, key, text }) =>
+            bySequence.get(id!.sequenceNumber)!.arrived.push(
+              `${new TextDecoder().decode(key)}=${text}`,
+            ),
+        },
+      ],
+      edges: ["in -> fill -> snippet -> out"],
+    },
+    { dataDir: `${folder}/data` },
+  );
   assertEquals(error, undefined);
   for (const line of (await Deno.readTextFile(path)).trim().split("\n")) {
     const letter = JSON.parse(line);

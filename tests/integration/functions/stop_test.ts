@@ -26,10 +26,10 @@ Deno.test("a stop behind a slow request repeats no request", async () => {
   assert(api.requests.length < rows, "the stop has waited for all rows");
   api.answer = () => new Response("fine");
   await folder.once("--data-dir data");
-  assertEquals([answeredIn(folder), api.requests.length], [
-    numbersTo(rows),
-    rows,
-  ]);
+  assertEquals(
+    [answeredIn(folder), api.requests.length],
+    [numbersTo(rows), rows],
+  );
 });
 
 Deno.test("a replaced function does not work on behind a slow request", async () => {
@@ -102,8 +102,8 @@ edges: [in -> ask -> out]`);
     () => Deno.writeTextFile(path, '{"isLast":true}\n', { append: true }),
   );
   await until(() => router.logged.some((text) => text.includes("isLast")));
-  assertEquals([HostedRouter.logged(first).length, api.requests.length], [
-    rows,
-    rows + 1,
-  ]);
+  assertEquals(
+    [HostedRouter.logged(first).length, api.requests.length],
+    [rows, rows + 1],
+  );
 });

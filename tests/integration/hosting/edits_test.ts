@@ -46,8 +46,10 @@ testOrSkip(
     };
     for (const [id, [options, add]] of Object.entries(sources)) {
       await step(`${id} has a gap only if something is unread`, async () => {
-        const file = (connector: string, enabled = false) =>
-          `{ id: ${id}, enabled: ${enabled}, edges: [in -> out], stages: [
+        const file = (
+          connector: string,
+          enabled = false,
+        ) => `{ id: ${id}, enabled: ${enabled}, edges: [in -> out], stages: [
           { id: in, connector: ${connector} }, { id: out, connector: log }] }`;
         await Deno.writeTextFile(
           `${router.folder}/edit.yaml`,
@@ -74,8 +76,11 @@ testOrSkip(
     }
 
     await step("a buffer keeps its records over a rename", async () => {
-      const file = (id: string, source: string, sink: string) =>
-        `{ id: ${id}, enabled: true, edges: [${source[0]} -> out],
+      const file = (
+        id: string,
+        source: string,
+        sink: string,
+      ) => `{ id: ${id}, enabled: true, edges: [${source[0]} -> out],
         buffer: { jetstream: { servers: ["${nats.address}"], stream: kept, partitions: 1 } },
         stages: [{ id: ${source}, connector: { generate: { count: 2, rate: 99, template: "kept{{n}}" } } },
           { id: out, ${sink} }] }`;

@@ -23,20 +23,20 @@ testOrSkip(
       assertEquals([await all.lagAfter(), await some.lagAfter()], [0, 0]);
       for (const end of "ababbbabab") await client.publish(`s.${end}`, "x");
       const [first] = await all.cursors(1), [own] = await some.cursors(1);
-      assertEquals([await all.lagAfter(first), await some.lagAfter(own)], [
-        9,
-        3,
-      ]);
+      assertEquals(
+        [await all.lagAfter(first), await some.lagAfter(own)],
+        [9, 3],
+      );
       await streams.deleteMessage("s", 7);
-      assertEquals([await all.lagAfter(first), await some.lagAfter(own)], [
-        8,
-        2,
-      ]);
+      assertEquals(
+        [await all.lagAfter(first), await some.lagAfter(own)],
+        [8, 2],
+      );
       await streams.purge("s");
-      assertEquals([await all.lagAfter(first), await some.lagAfter(own)], [
-        0,
-        0,
-      ]);
+      assertEquals(
+        [await all.lagAfter(first), await some.lagAfter(own)],
+        [0, 0],
+      );
       await until(async () =>
         (await streams.info("s")).state.consumer_count === 0
       );

@@ -126,14 +126,17 @@ async function localFiles(machines: Machines): Promise<void> {
   await using admin = await machines.admin(1);
   const warnings: string[] = [];
   for (const path of ["dead.jsonl", `${machines.shared}/dead.jsonl`]) {
-    await admin.putPipeline({
-      id: "dead",
-      stages: [{ id: "read", source: "s" }, { id: "show", ...by("log", {}) }],
-      edges: ["read -> show"],
-      deadLetter: {
-        connector: { name: "file", options: JSON.stringify({ path }) },
+    await admin.putPipeline(
+      {
+        id: "dead",
+        stages: [{ id: "read", source: "s" }, { id: "show", ...by("log", {}) }],
+        edges: ["read -> show"],
+        deadLetter: {
+          connector: { name: "file", options: JSON.stringify({ path }) },
+        },
       },
-    }, { onWarning: (text) => warnings.push(text) });
+      { onWarning: (text) => warnings.push(text) },
+    );
   }
   assertMatch(
     warnings.join("\n"),
@@ -327,10 +330,10 @@ async function removedRouter(machines: Machines): Promise<void> {
   await Promise.all([waiting, machines.push(1, "kept", [2])]);
   const found = (name: string) =>
     [1, 2].map((id) => idsIn(machines.at(id, name)));
-  assertEquals([found("kept.json"), found("lost.json")], [["", "1 2"], [
-    "2",
-    "",
-  ]]);
+  assertEquals(
+    [found("kept.json"), found("lost.json")],
+    [["", "1 2"], ["2", ""]],
+  );
 }
 
 Deno.test("stages run on the routers that can run them", async (t) => {

@@ -306,10 +306,12 @@ test("a sink delivers after each step of the advice for CA:TRUE", async (path) =
       arrives ? 0 : 69,
     );
     if (arrives) assertMatch(server.seen.join(), /^POST .*"id":1/);
-    else {assertStringIncludes(
+    else {
+      assertStringIncludes(
         JSON.stringify(report).replaceAll('\\"', '"'),
         advice.selfSigned.text,
-      );}
+      );
+    }
   }
 });
 

@@ -130,8 +130,8 @@ testOrSkip(
       );
 
       let version = 0;
-      const write = () =>
-        sql`insert into items select id, ${++version} from generate_series(0, ${
+      const write =
+        () => sql`insert into items select id, ${++version} from generate_series(0, ${
           keys - 1
         }) id
         on conflict (id) do update set version = excluded.version`;

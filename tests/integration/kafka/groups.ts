@@ -60,10 +60,10 @@ export const groupSituations: Situations = {
     await server.admin.deleteRecords({
       topics: [{ name: topic, partitions: [{ partition: 0, offset: 2n }] }],
     });
-    const cases = [[1, /deleted the offsets 1 to 1/], [
-      9,
-      /from offset 9 to 2/,
-    ]] as const;
+    const cases = [
+      [1, /deleted the offsets 1 to 1/],
+      [9, /from offset 9 to 2/],
+    ] as const;
     for (const [offset, gap] of cases) {
       const group = `strayed ${offset}`;
       await using reader = await readerOf(server, { topic, group });

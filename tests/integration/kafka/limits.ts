@@ -65,11 +65,14 @@ export const limitSituations: Situations = {
 
   "checks the right of an idempotent producer": async (server) => {
     // Since Kafka 2.8, the right to write any topic is enough.
-    const acls = ([[
-      ResourceTypes.CLUSTER,
-      "kafka-cluster",
-      AclOperations.IDEMPOTENT_WRITE,
-    ], [ResourceTypes.TOPIC, "*", AclOperations.WRITE]] as const)
+    const acls = ([
+      [
+        ResourceTypes.CLUSTER,
+        "kafka-cluster",
+        AclOperations.IDEMPOTENT_WRITE,
+      ],
+      [ResourceTypes.TOPIC, "*", AclOperations.WRITE],
+    ] as const)
       .map(([resourceType, resourceName, operation]) => ({
         resourceType,
         resourceName,

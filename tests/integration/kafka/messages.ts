@@ -88,10 +88,10 @@ export const messageSituations: Situations = {
       const valuesIn = async (topic: string) =>
         (await messagesOf(server, topic)).map(({ value }) => value);
       assertEquals(await valuesIn("by.a"), [to("a"), to("a", 1), to("a", 2)]);
-      assertEquals([await valuesIn("by.b"), await valuesIn("by.c")], [
-        [to("b")],
-        [to("c")],
-      ]);
+      assertEquals(
+        [await valuesIn("by.b"), await valuesIn("by.c")],
+        [[to("b")], [to("c")]],
+      );
     },
 
   "takes the time from a part of the record, or from the clock": async (
@@ -139,10 +139,10 @@ export const messageSituations: Situations = {
     const stage = { ...stageOf(), targetKeys: { note } };
     await using sink = await sinkOf(server, given, stage);
     await sink.write(["all", "last"].map((to) => `{"to":"${to}","id":1}`));
-    assertEquals(notes, [[[], "kept.all"], [
-      ["json.id", "json.to"],
-      "kept.last",
-    ]]);
+    assertEquals(notes, [
+      [[], "kept.all"],
+      [["json.id", "json.to"], "kept.last"],
+    ]);
   },
 
   "blames no record for a topic that it may not write or see": async (

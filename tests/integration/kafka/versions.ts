@@ -208,10 +208,10 @@ export const versionSituations: Situations = {
     const { cursor } = await readToEnd(reader);
     const lowered = server.proxy.tamperAnswers;
     // Zeros are empty lists. The brokers follow the id of the answer, and the topics follow the controller.
-    const phases = [[8, /not know its cluster/], [
-      65,
-      /lists no topic/,
-    ]] as const;
+    const phases = [
+      [8, /not know its cluster/],
+      [65, /lists no topic/],
+    ] as const;
     for (const [from, says] of phases) {
       server.proxy.tamperAnswers = (bytes, at, client) =>
         at === 0 ? lowered(bytes, at, client) : void bytes.fill(0, from);

@@ -59,10 +59,10 @@ test("clients call every method of Python services", async (peer) => {
   );
   assertEquals((await sink.flush()).flushedRecords, 6n);
   const capacity = await sink.getCapacity();
-  assertEquals([capacity.availableCapacity, capacity.estimatedLatencyMs], [
-    2n ** 64n - 1n,
-    0.5,
-  ]);
+  assertEquals(
+    [capacity.availableCapacity, capacity.estimatedLatencyMs],
+    [2n ** 64n - 1n, 0.5],
+  );
 
   await using lookup = await LookupClient.connect(server.url, "l");
   const answer = await lookup.lookup(records[0]!, ["airport"]);

@@ -199,10 +199,12 @@ await repeat({
     const id = `sink-${n % 2}`;
     await deploy("pod-push", { source: "pod-push" }, { ...podSink, id });
     const code = `export default (record) => record; // Version ${n}`;
-    await deploy("edited", { source: "edited" }, { function: code }, {
-      ...sink,
-      id,
-    });
+    await deploy(
+      "edited",
+      { source: "edited" },
+      { function: code },
+      { ...sink, id },
+    );
     await edited.push({ json: { way: "edited", n } }, lasting);
     await arrived.edited.reached(n);
   },

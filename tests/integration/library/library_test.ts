@@ -85,11 +85,10 @@ Deno.test("runOnce() reports its counts and dead letters, and a second run reads
     };
     const first = await runOnce(pipeline, options);
     assertEquals(seen.at(-1), { read: 2, written: 1, filtered: 0, refused: 1 });
-    assertEquals([first.finished, first.reasons[0]!.stage, warnings], [
-      true,
-      "pass",
-      ["Dead letters: 1"],
-    ]);
+    assertEquals(
+      [first.finished, first.reasons[0]!.stage, warnings],
+      [true, "pass", ["Dead letters: 1"]],
+    );
     const second = await runOnce(JSON.stringify(pipeline), options);
     assertEquals([second.read, second.dead_letters], [0, 1]);
     assertEquals(Deno.readTextFileSync(`${folder}/out.jsonl`), '{"id":1}\n');

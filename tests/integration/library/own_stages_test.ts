@@ -19,10 +19,10 @@ async function run(given: readonly OnceStage[], options: RunOnceOptions = {}) {
   const stages = (last.sink || last.connector ? given : [...given, keep])
     .map((stage, at) => ({ ...stage, id: `s${at}` }));
   const edges = [stages.map(({ id }) => id).join(" -> ")];
-  const result = await runOnce({ id: "own", stages, edges }, {
-    onWarning: () => {},
-    ...options,
-  });
+  const result = await runOnce(
+    { id: "own", stages, edges },
+    { onWarning: () => {}, ...options },
+  );
   return { ...result, got };
 }
 
@@ -101,11 +101,10 @@ Deno.test("a failure of the iterable ends the run after the earlier items", asyn
   ];
   for (const [source, reason] of cases) {
     const { got, finished, error } = await run([{ source }]);
-    assertEquals([got, finished, error], [
-      [1],
-      false,
-      `Stopped at stage "s0": ${reason}`,
-    ]);
+    assertEquals(
+      [got, finished, error],
+      [[1], false, `Stopped at stage "s0": ${reason}`],
+    );
   }
 });
 

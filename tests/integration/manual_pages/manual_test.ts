@@ -80,8 +80,8 @@ Deno.test("the stage and the edges in the manual are valid parts of a pipeline",
     `${await blockUnder("docs/reference/pipelines.md", "In a program", "ts")}
      import { AdminClient } from "@conveyor/grpc";
      await using admin = await AdminClient.connect(${
-      JSON.stringify(setup.url)
-    });
+       JSON.stringify(setup.url)
+     });
      const sinks = edges.map(({ toStage }) => toStage!);
      await admin.createPipeline({
        id: "shown",

@@ -35,8 +35,8 @@ export class Bank {
       ", foreign key (account) references accounts (id) on delete cascade";
     return `create table accounts (id int primary key, balance int not null);
       create table entries (id int primary key, account int not null, amount int not null${
-      this.cascades ? key : ""
-    })`;
+        this.cascades ? key : ""
+      })`;
   }
 
   /** Books a few entries, or up to `entriesMax`, or closes an account. Its first statement locks the account. */

@@ -28,10 +28,11 @@ export class Changes {
 
   constructor(name: string, origin = "first", lsn = 0n) {
     this.#lsn = lsn;
-    const columns = [["id", "integer"], ["email", "text"], [
-      "big",
-      "text",
-    ]] as const;
+    const columns = [
+      ["id", "integer"],
+      ["email", "text"],
+      ["big", "text"],
+    ] as const;
     this.table = { origin, schema: "public", name, key: ["id"], columns };
   }
 
@@ -60,9 +61,10 @@ export class Changes {
   }
 
   copied(after: Row): Partial<Record> {
-    return this.#record({ op: "insert", after }, {
-      [changeEntry.copied]: "true",
-    });
+    return this.#record(
+      { op: "insert", after },
+      { [changeEntry.copied]: "true" },
+    );
   }
 
   /** Copied rows at one position. Each has the texts of its cells. */

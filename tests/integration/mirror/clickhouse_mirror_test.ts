@@ -58,10 +58,10 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
 
   await t.step("sums by month, and widens without a loss", async () => {
     const c = new Changes("sums"), names = ["at", "n"];
-    const columns = [["at", "timestamp with time zone"], [
-      "n",
-      "numeric",
-    ]] as const;
+    const columns = [
+      ["at", "timestamp with time zone"],
+      ["n", "numeric"],
+    ] as const;
     c.table = { ...c.table, key: ["at"], columns };
     const third = `0.${"3".repeat(20)}`;
     const sums = () =>
@@ -241,10 +241,10 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
     await table.migrate({});
     assertEquals(table.requests, 1);
     await table.copy([{ id: 2, email: "b" }]);
-    assertEquals([await rows("shared", ["id"]), await table.waitsFor()], [
-      ["2"],
-      "",
-    ]);
+    assertEquals(
+      [await rows("shared", ["id"]), await table.waitsFor()],
+      [["2"], ""],
+    );
   });
 
   await t.step("keeps the types that the user has chosen", async () => {
@@ -276,10 +276,10 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
       assertEquals(table.requests, requests + 1);
       await table.copy([row]);
     }
-    await table.migrate({ columns: { ...columns, 3: ["n", "integer"] } }, {
-      ...row,
-      n: -70_000,
-    });
+    await table.migrate(
+      { columns: { ...columns, 3: ["n", "integer"] } },
+      { ...row, n: -70_000 },
+    );
     assertEquals(await found(), "2\t-70000\t0.123456789\tInt32");
   });
 

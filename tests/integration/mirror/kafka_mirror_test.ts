@@ -94,10 +94,10 @@ const situations: Situations = {
           changes.copied({ id: 9 }),
           changes.end(),
         ]);
-        const added = [["net €", "numeric(5,2)"], [
-          "at",
-          "timestamp with time zone",
-        ]] as const;
+        const added = [
+          ["net €", "numeric(5,2)"],
+          ["at", "timestamp with time zone"],
+        ] as const;
         const later = [...changes.start(), changes.copied(big)];
         changes.table = {
           ...changes.table,
@@ -106,9 +106,10 @@ const situations: Situations = {
         const at = "2026-01-01T00:00:00.123456Z";
         later.push(
           changes.announce(),
-          changes.put({ id: 1, email: "b", "net €": -1.5, at }, {
-            unchanged: ["big"],
-          }),
+          changes.put(
+            { id: 1, email: "b", "net €": -1.5, at },
+            { unchanged: ["big"] },
+          ),
           changes.put({ id: 2, "net €": "NaN" }),
           changes.end(),
         );
@@ -384,13 +385,10 @@ const situations: Situations = {
       );
       const { name, db, schema, table, snapshot } =
         JSON.parse(messages[0]!.value!).source;
-      assertEquals([name, db, schema, table, snapshot], [
-        "shop",
-        "postgres",
-        "public",
-        "orders",
-        "true",
-      ]);
+      assertEquals(
+        [name, db, schema, table, snapshot],
+        ["shop", "postgres", "public", "orders", "true"],
+      );
       for (const envelope of envelopes) {
         await has(`${envelope}.every_type`, types.length);
         await has(`${envelope}.orders`, envelope === "none" ? 5 : 6);

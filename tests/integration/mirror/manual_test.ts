@@ -49,7 +49,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
   const holds = (query: string, rows: unknown) =>
     until(async () =>
       JSON.stringify(await target.unsafe(query).catch(() => {})) ===
-        JSON.stringify(rows)
+      JSON.stringify(rows)
     );
   const isEqual = async () => await holds(sums, await source.unsafe(sums));
   const shows = (text: RegExp) =>

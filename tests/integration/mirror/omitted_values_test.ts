@@ -183,10 +183,10 @@ testOrSkip(missing, "a function gets omitted values", async (t) => {
 
   await step("beside another sink", async () => {
     const log = { url: moving.targetUrl, table: "log", create: true };
-    await apply([{ id: "log", connector: { postgres: log } }], [
-      computing,
-      "read -> log",
-    ]);
+    await apply(
+      [{ id: "log", connector: { postgres: log } }],
+      [computing, "read -> log"],
+    );
     await source`update posts set views = 0 where id = 1`;
     await arrival();
   });

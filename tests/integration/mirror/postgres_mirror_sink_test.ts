@@ -232,10 +232,10 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
       const copy = [...c.start(), c.copied({ id: 2 }), c.end()];
       await sql.unsafe(/delete from .*/.exec(await stop(sink.write(copy)))![0]);
       await sink.write(copy);
-      assertEquals([await rows("freed"), await rows("freed_notes")], [
-        ["(2,,)"],
-        ["(1)"],
-      ]);
+      assertEquals(
+        [await rows("freed"), await rows("freed_notes")],
+        [["(2,,)"], ["(1)"]],
+      );
     },
   );
 

@@ -129,10 +129,11 @@ testOrSkip(
               `create table ${name} (like old including all); insert into ${name} table old;`
             ).join("")
           } create table child (like old including all); ${
-            roots.map((name) =>
-              `create table ${name} (like old including all) partition by range (id);
-              create table ${name}_9 partition of ${name} for values from (9) to (99);`
-            ).join("")
+            roots.map((
+              name,
+            ) => `create table ${name} (like old including all) partition by range (id);
+              create table ${name}_9 partition of ${name} for values from (9) to (99);`)
+              .join("")
           } create table sales_0 partition of sales for values from (0) to (9) partition by range (id)`,
         );
         const exclude_columns = ["old.card", "visitor.card"];

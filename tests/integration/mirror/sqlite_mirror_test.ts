@@ -174,10 +174,10 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     await table.migrate({});
     assertEquals([await rows("held", ["id"]), table.requests], [["2"], 2]);
     await table.copy([{ id: 3, email: "c" }]);
-    assertEquals([await rows("held", ["id"]), await table.waitsFor()], [
-      ["3"],
-      "",
-    ]);
+    assertEquals(
+      [await rows("held", ["id"]), await table.waitsFor()],
+      [["3"], ""],
+    );
   });
 
   await t.step("keeps the types that the user has chosen", async () => {

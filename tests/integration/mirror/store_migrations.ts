@@ -26,11 +26,14 @@ export async function migrationSteps<T>(
     const table = await copied("renamed");
     const key = ["no", "integer"] as const,
       rate = ["rate", "double precision"] as const;
-    await table.migrate({
-      key: ["no"],
-      columns: { 1: key, 2: ["login", "text"], 3: rate },
-      fill: "0.30000000000000004",
-    }, { no: 3, login: "c", rate: 1 });
+    await table.migrate(
+      {
+        key: ["no"],
+        columns: { 1: key, 2: ["login", "text"], 3: rate },
+        fill: "0.30000000000000004",
+      },
+      { no: 3, login: "c", rate: 1 },
+    );
     assertEquals(await rows("renamed", ["no", "login", "rate"]), [
       "1,renamed1,0.30000000000000004",
       "2,,0.30000000000000004",
@@ -84,10 +87,13 @@ export async function migrationSteps<T>(
     assertEquals(await rows("keyed", ["code", "email"]), ["a,x", "b,"]);
     assertEquals(await rows(asideOf(table), ["id", "email"]), old);
     await table.migrate({ columns: { 2: ["secret", "text"], 3: code } });
-    await table.migrate({
-      columns: { 3: code },
-      notice: { excluded: [{ id: "2", name: "secret" }] },
-    }, { code: "c" });
+    await table.migrate(
+      {
+        columns: { 3: code },
+        notice: { excluded: [{ id: "2", name: "secret" }] },
+      },
+      { code: "c" },
+    );
     assertEquals(await rows("keyed", ["code", "secret"]), ["a,", "b,", "c,"]);
     assertEquals(await rows(asideOf(table), ["id", "email"]), ["1,", "2,"]);
   });

@@ -68,8 +68,8 @@ const swapSql = `
   with pair as (
     select min(id) as a, max(id) as b from orders
     group by hash_array_extended(array[record_send(row(id))], 0) & ${
-  digestBuckets - 1
-}
+      digestBuckets - 1
+    }
     having count(*) > 1 limit 1
   ) update orders t set email = other.email, doc = other.doc from pair, orders other
   where (t.id, other.id) in ((a, b), (b, a))`;

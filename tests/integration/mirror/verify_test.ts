@@ -266,13 +266,20 @@ testOrSkip(
     await using mirror = await VerifiedMirror.start();
     await target.sql`create table orders (id int primary key, tag text)`;
     const apply = (body: string) =>
-      mirror.apply({ postgres: { url: target.url, mirror: true } }, {
-        buffer: {
-          jetstream: { servers: [nats.address], stream: "shop", partitions: 1 },
+      mirror.apply(
+        { postgres: { url: target.url, mirror: true } },
+        {
+          buffer: {
+            jetstream: {
+              servers: [nats.address],
+              stream: "shop",
+              partitions: 1,
+            },
+          },
+          code:
+            `export default (record) => { const { after } = record.json; ${body}; return record; }`,
         },
-        code:
-          `export default (record) => { const { after } = record.json; ${body}; return record; }`,
-      });
+      );
     await apply(
       `if (after?.id === 5) return null; if (after?.email) { after.email = "hidden"; after.tag = "masked"; }`,
     );

@@ -68,8 +68,7 @@ export class Workload {
       "teams",
     ]);
     const size = this.#names;
-    const lastAdded = (statement: string) =>
-      `do $$ declare name text; begin
+    const lastAdded = (statement: string) => `do $$ declare name text; begin
         select max(attname) into name from pg_attribute where attrelid = '${table}'::regclass and attname ~ '^n\\d';
         if name is not null then execute format('alter table ${table} ${statement}', name); end if;
       end $$`;

@@ -103,10 +103,10 @@ testTwoMirrors("a cascade costs only its rows", async (mirrors, t) => {
     assertEquals(await after([], ...deletes), []);
     await until(async () => (await counts()).deleted === await left());
     const { deleted, written, read } = await counts();
-    assertEquals([deleted - before.deleted, written - before.written], [
-      100,
-      0,
-    ]);
+    assertEquals(
+      [deleted - before.deleted, written - before.written],
+      [100, 0],
+    );
     assert(read - before.read <= 200, `${read - before.read} rows were read`);
     await mirrors.agree(...tables);
     assertEquals(versions(), version);

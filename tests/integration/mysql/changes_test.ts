@@ -90,11 +90,14 @@ testOnBoth("the source of changes", async (server, t) => {
       )).replace(":1-", ":");
       const { id, metadata, eventTime } = recordsOf(source.lastEvent!).at(-1)!;
       const { pipelineId, stageId } = source.stage;
-      assertEquals([textOf(id!.idempotencyKey!), metadata, eventTime], [
-        `${pipelineId}/${stageId}/0/mysql:${gtid}@${stamp}:2`,
-        { "mysql.gtid": gtid },
-        { seconds: 1_700_000_000n, nanos: 1_000 * micros },
-      ]);
+      assertEquals(
+        [textOf(id!.idempotencyKey!), metadata, eventTime],
+        [
+          `${pipelineId}/${stageId}/0/mysql:${gtid}@${stamp}:2`,
+          { "mysql.gtid": gtid },
+          { seconds: 1_700_000_000n, nanos: 1_000 * micros },
+        ],
+      );
     },
   );
 
@@ -177,22 +180,26 @@ testOnBoth("the source of changes", async (server, t) => {
     "stops at a change that it cannot read, and names the cause",
     async () => {
       for (
-        const [name, value] of [["binlog_format", "statement"], [
-          "binlog_row_image",
-          "minimal",
-        ], ["global binlog_row_metadata", "minimal"]]
+        const [name, value] of [
+          ["binlog_format", "statement"],
+          ["binlog_row_image", "minimal"],
+          ["global binlog_row_metadata", "minimal"],
+        ]
       ) {
         const changes = await source.after(
           `set ${name} = ${value}`,
           "update t set v = concat(v, 'x') where id = 3",
           "set global binlog_row_metadata = full",
         );
-        assertEquals([changes, source.gaps.map(({ onGap }) => onGap)], [
-          [],
+        assertEquals(
+          [changes, source.gaps.map(({ onGap }) => onGap)],
           [
-            "stop",
+            [],
+            [
+              "stop",
+            ],
           ],
-        ]);
+        );
         source.assertGap(new RegExp(name!.replace("global ", "")));
       }
     },
@@ -213,17 +220,20 @@ testOnBoth("the source of changes", async (server, t) => {
         "grant select on shop.* to plain",
         "grant replication slave, replication client on *.* to plain",
       );
-      assertEquals([
-        await source.after(
-          asStatement,
-          "replace into other.o (n) select coalesce(bit_xor(cast(crc32(concat_ws('#', id, v)) as unsigned)), count(*)) % 9 from t force index (primary)",
-          "insert other.p values (1)",
-          "update other.o set n = n + 1 where n in (select id from t)",
-          "update other.o a join other.p b on a.n = b.n set a.n = length(now())",
-          "delete from other.o where n > 0",
-        ),
-        source.gaps,
-      ], [[], []]);
+      assertEquals(
+        [
+          await source.after(
+            asStatement,
+            "replace into other.o (n) select coalesce(bit_xor(cast(crc32(concat_ws('#', id, v)) as unsigned)), count(*)) % 9 from t force index (primary)",
+            "insert other.p values (1)",
+            "update other.o set n = n + 1 where n in (select id from t)",
+            "update other.o a join other.p b on a.n = b.n set a.n = length(now())",
+            "delete from other.o where n > 0",
+          ),
+          source.gaps,
+        ],
+        [[], []],
+      );
       const plain = await Source.started(server, {
         url: server.url.replace("admin:dolphin", "plain:x"),
       });

@@ -77,8 +77,9 @@ testOnBoth(`a damaged binlog, with seed ${seed}`, async (server, t) => {
   const compress = `set ${
     isMariaDb ? "global log_bin_compress" : "binlog_transaction_compression"
   } = on`;
-  const insert = (id: number) =>
-    `insert t values (${id}, -12.5, 1.5, 2.5, 5, '2026-01-02', '2026-01-02 03:04:05.6', '2026-01-02', '-01:02:03.4', 'b', 'a,b',
+  const insert = (
+    id: number,
+  ) => `insert t values (${id}, -12.5, 1.5, 2.5, 5, '2026-01-02', '2026-01-02 03:04:05.6', '2026-01-02', '-01:02:03.4', 'b', 'a,b',
     repeat('é', 130), '😀', 'a', json_object('a', json_array(1, 1.5, 1e3, null, 'long text', date'2026-01-02'), 'b', json_object('c', 70000)))`;
   await server.query(
     `create table t (id bigint primary key, d decimal(20,4), f float, g double, b bit(60), day date, at datetime(3), ts timestamp(6) null,

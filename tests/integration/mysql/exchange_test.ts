@@ -27,10 +27,10 @@ testOrSkip(
       return router.apply(JSON.stringify({
         id: "shop",
         enabled: true,
-        stages: [{ id: "read", connector: { mysql } }, {
-          id: "copy",
-          connector: { postgres },
-        }],
+        stages: [
+          { id: "read", connector: { mysql } },
+          { id: "copy", connector: { postgres } },
+        ],
         edges: ["read -> copy"],
       }));
     };

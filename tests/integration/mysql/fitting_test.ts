@@ -61,8 +61,9 @@ for (const flavor of flavors) {
         }, 100);
         return status;
       };
-      const columnsOf = (table: string) =>
-        `select attname || ' ' || format_type(atttypid, atttypmod) from pg_attribute
+      const columnsOf = (
+        table: string,
+      ) => `select attname || ' ' || format_type(atttypid, atttypmod) from pg_attribute
         where attrelid = to_regclass('shop.${table}') and attnum > 0 order by attnum`;
       const inUtc = (column: string, table: string) =>
         `select (${column} at time zone 'UTC')::text from shop.${table} order by 1`;

@@ -37,10 +37,10 @@ testOnBoth("the gaps of a source", async (server, t) => {
       "follows a failover, and reports lost transactions",
       async () => {
         behind.server = ahead.server = replica;
-        assertEquals([
-          await behind.after("insert t values (4, 'd')"),
-          behind.gaps,
-        ], [["insert 2,b", "insert 4,d"], []]);
+        assertEquals(
+          [await behind.after("insert t values (4, 'd')"), behind.gaps],
+          [["insert 2,b", "insert 4,d"], []],
+        );
         assertEquals(await ahead.after(), ["insert 4,d"]);
         ahead.assertGap(/^Server lacks transactions/);
       },
@@ -50,11 +50,14 @@ testOnBoth("the gaps of a source", async (server, t) => {
       "starts behind the first transaction of a new primary",
       async () => {
         const fresh = await Source.started(replica);
-        assertEquals([
-          fresh.payloads,
-          await fresh.after("insert t values (5, 'e')"),
-          fresh.gaps,
-        ], [[], ["insert 5,e"], []]);
+        assertEquals(
+          [
+            fresh.payloads,
+            await fresh.after("insert t values (5, 'e')"),
+            fresh.gaps,
+          ],
+          [[], ["insert 5,e"], []],
+        );
       },
     );
   });
@@ -65,10 +68,10 @@ testOnBoth("the gaps of a source", async (server, t) => {
     async () => {
       await source.read();
       await server.purge();
-      assertEquals([
-        await source.after("insert t values (7, 'g')"),
-        source.gaps,
-      ], [["insert 7,g"], []]);
+      assertEquals(
+        [await source.after("insert t values (7, 'g')"), source.gaps],
+        [["insert 7,g"], []],
+      );
       await server.query("insert t values (8, 'lost')");
       await server.purge();
       assertEquals(await source.after("insert t values (9, 'i')"), [

@@ -133,11 +133,15 @@ for (const flavor of flavors) {
         "grant all on shop.* to clerk",
       );
       const asClerk = (row: object) =>
-        replace(mysqlDatabase(server), { kinds: [row] }, {
-          url: url.replace("admin:dolphin", "clerk:ink"),
-          create: true,
-          key: ["id"],
-        });
+        replace(
+          mysqlDatabase(server),
+          { kinds: [row] },
+          {
+            url: url.replace("admin:dolphin", "clerk:ink"),
+            create: true,
+            key: ["id"],
+          },
+        );
       await asClerk({ id: 1, v: 2 });
       await server.query(
         "create database hidden",

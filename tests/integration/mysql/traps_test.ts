@@ -96,10 +96,10 @@ testOnBoth("the traps of a binlog", async (server, t) => {
           ) > 0
         );
         const end = await logEnd(db, true);
-        assertEquals([end.count - before.count, await visibility.sees(end)], [
-          1,
-          false,
-        ]);
+        assertEquals(
+          [end.count - before.count, await visibility.sees(end)],
+          [1, false],
+        );
         await server.query(`${setting}_enabled = off`);
         await written;
         assert(await visibility.sees(end));

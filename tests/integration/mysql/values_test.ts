@@ -172,8 +172,10 @@ testOnBoth("the values of a source", async (server, t) => {
     const charsets = await server.query<{ name: string }>(
       "select character_set_name name from information_schema.character_sets where character_set_name <> 'binary'",
     );
-    const letters = Array.from({ length: 4_000 }, (_, n) =>
-      String.fromCodePoint(n < 1_500 ? n + 1 : n * 13)).join("") +
+    const letters = Array.from(
+      { length: 4_000 },
+      (_, n) => String.fromCodePoint(n < 1_500 ? n + 1 : n * 13),
+    ).join("") +
       "€～〜＼😀";
     const value = `convert(x'${
       new TextEncoder().encode(letters).toHex()
@@ -245,21 +247,24 @@ testOnBoth("the values of a source", async (server, t) => {
       const columns = "(uuid uuid, ip inet4, b binary(4))";
       await server.query(`create table old ${columns}`);
       const behind = await Source.started(server);
-      assertEquals([
-        await behind.after(
-          `insert old ${row}`,
-          "rename table old to new",
-          `insert new ${row}`,
-          "alter table new rename column uuid to id",
-          `insert new ${row}`,
-          "create table twin like new",
-          `insert twin ${row}`,
-          `create table brief ${columns}`,
-          `insert brief ${row}`,
-          "drop table new, twin, brief",
-        ),
-        behind.gaps,
-      ], [Array(5).fill(wanted), []]);
+      assertEquals(
+        [
+          await behind.after(
+            `insert old ${row}`,
+            "rename table old to new",
+            `insert new ${row}`,
+            "alter table new rename column uuid to id",
+            `insert new ${row}`,
+            "create table twin like new",
+            `insert twin ${row}`,
+            `create table brief ${columns}`,
+            `insert brief ${row}`,
+            "drop table new, twin, brief",
+          ),
+          behind.gaps,
+        ],
+        [Array(5).fill(wanted), []],
+      );
       await server.query(
         "set sql_log_bin = 0",
         `create table unseen ${columns}`,

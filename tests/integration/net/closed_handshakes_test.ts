@@ -5,11 +5,11 @@ const module = (path: string) => JSON.stringify(import.meta.resolve(path));
 
 const script = `
   import { createSecureServer } from ${
-  module("../../../lib/core/net/http2/server.ts")
-};
+    module("../../../lib/core/net/http2/server.ts")
+  };
   import { StalledHandshakes } from ${
-  module("../../fixtures/net/stalled_handshakes.ts")
-};
+    module("../../fixtures/net/stalled_handshakes.ts")
+  };
   import { until } from ${module("../../fixtures/time/until.ts")};
   import { tlsFile } from ${module("../../http2/tls_file.ts")};
   const server = createSecureServer({

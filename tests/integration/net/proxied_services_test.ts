@@ -94,10 +94,10 @@ test("heartbeats, a watch and a tail outlast the idle timeouts of nginx", async 
     const { eventType, service } = (await watch.next()).value;
     return `${EventType[eventType]} ${service.identity.serviceId}`;
   };
-  assertEquals([await event(), await event()], [
-    "Added other",
-    "Added store-1",
-  ]);
+  assertEquals(
+    [await event(), await event()],
+    ["Added other", "Added store-1"],
+  );
   await using tails = await TailClient.connect(nginx.url);
   const tailed = (async () => {
     for await (
@@ -290,16 +290,19 @@ test("the streams of a transform's client and a sink's client carry more than ng
   // Like a transaction, the sink loses what the stream has not committed.
   const durable = new Set<bigint>();
   let held: bigint[] = [], stream: AbortSignal | undefined;
-  await using sink = await serveSink({
-    write: ({ payload }, { signal }) => {
-      if (signal !== stream) [held, stream] = [[], signal];
-      held.push(BigInt(payload[0]!));
+  await using sink = await serveSink(
+    {
+      write: ({ payload }, { signal }) => {
+        if (signal !== stream) [held, stream] = [[], signal];
+        held.push(BigInt(payload[0]!));
+      },
+      flush: () => {
+        for (const n of held.splice(0)) durable.add(n);
+        return Promise.resolve(0n);
+      },
     },
-    flush: () => {
-      for (const n of held.splice(0)) durable.add(n);
-      return Promise.resolve(0n);
-    },
-  }, { address });
+    { address },
+  );
   await using second = await before(sink.address);
   await using writer = await SinkClient.connect(second.url, "s");
   const written = await Array.fromAsync(

@@ -32,10 +32,10 @@ for (const [name, place] of Object.entries(places)) {
     const write = (cents: object) => {
       const edges = ["read -> cents -> strict -> out", "cents -> all"];
       const all = fileAt("all.jsonl");
-      folder.pipeline({ read, cents, strict, out, all }, {
-        id: "a/b c",
-        edges,
-      });
+      folder.pipeline(
+        { read, cents, strict, out, all },
+        { id: "a/b c", edges },
+      );
       const other = folder.lines("p.yaml").join("\n").replace("a/b c", "other");
       const text = [...folder.lines("p.yaml"), "---", other].join("\n");
       folder.write("my job.yaml", text);

@@ -111,14 +111,17 @@ Deno.test(
         if (performance.now() < endMs) throw error;
         stored.push(json);
       };
-      const { finished } = await runOnce({
-        id: "p",
-        stages: [
-          { id: "in", source: [1, 2, 3] },
-          { id: "out", sink },
-        ],
-        edges: ["in -> out"],
-      }, { ...options, onWarning: () => {} });
+      const { finished } = await runOnce(
+        {
+          id: "p",
+          stages: [
+            { id: "in", source: [1, 2, 3] },
+            { id: "out", sink },
+          ],
+          edges: ["in -> out"],
+        },
+        { ...options, onWarning: () => {} },
+      );
       assertEquals([finished, stored], [true, [1, 2, 3]]);
     }));
   },

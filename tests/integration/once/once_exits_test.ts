@@ -39,12 +39,15 @@ Deno.test("once reports filters and all warnings, also on a later night", async 
     lookup: { key_fields: ["json.id"] },
   };
   const expression = "record.payload.id == '1' || record.payload.late";
-  folder.pipeline({ read, find, out: table("orders") }, {
-    edges: [
-      { from_stage: "read", to_stage: "find", condition: { expression } },
-      "find -> out",
-    ],
-  });
+  folder.pipeline(
+    { read, find, out: table("orders") },
+    {
+      edges: [
+        { from_stage: "read", to_stage: "find", condition: { expression } },
+        "find -> out",
+      ],
+    },
+  );
   const first = await folder.once("--data-dir d");
   assertObjectMatch(first, {
     written: 1,

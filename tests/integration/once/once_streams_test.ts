@@ -137,9 +137,10 @@ Deno.test("peek and head end an endless pipe", async () => {
 
 Deno.test("a run says that head has left, if another sink lacks the rest", async () => {
   const file = { connector: { file: { path: "out.jsonl" } } };
-  using folder = new OnceFolder().pipeline({ read: from("-"), stdout, file }, {
-    edges: ["read -> stdout", "read -> file"],
-  });
+  using folder = new OnceFolder().pipeline(
+    { read: from("-"), stdout, file },
+    { edges: ["read -> stdout", "read -> file"] },
+  );
   const { stderr } = await folder
     .script(`yes '{"a":1}' | conveyor once p.yaml | head -1`);
   assertMatch(stderr, /Stopped at stage "stdout": .*Broken pipe/);
@@ -166,9 +167,10 @@ Deno.test("a router refuses a stream, and once refuses two readers of standard i
     assertEquals(code, 64, stderr);
     assertMatch(stderr, /read only once.*"conveyor once"/);
   }
-  folder.pipeline({ a: from("-"), b: from("/dev/stdin"), out: stdout }, {
-    edges: ["a -> out", "b -> out"],
-  });
+  folder.pipeline(
+    { a: from("-"), b: from("/dev/stdin"), out: stdout },
+    { edges: ["a -> out", "b -> out"] },
+  );
   const { stderr } = await folder.run("once p.yaml");
   assertMatch(stderr, /"b"\) reads standard input, as "a" does/);
 });

@@ -57,8 +57,8 @@ testOrSkip(postgresMissing, "once brings a mirror up to date", async (t) => {
     await assertEqual();
     const moved = await sql`
       select from pg_replication_slots where confirmed_flush_lsn >= ${
-      before!.lsn
-    }::text::pg_lsn`;
+        before!.lsn
+      }::text::pg_lsn`;
     assertEquals(moved.length, 1);
   });
 

@@ -113,12 +113,15 @@ Deno.test("otlp sink refuses only the record at which its server gives a final c
   await using server = new RpcServer({}, () => {});
   server.add<
     { export: { request: Uint8Array; response: Uint8Array; kind: "unary" } }
-  >({ name: serviceNames.logs, methods: { export: exportMethod("logs") } }, {
-    export: () => {
-      if (requests++ % 2 === 0) throw new ConveyorError(code, "too large");
-      return new Uint8Array(0);
+  >(
+    { name: serviceNames.logs, methods: { export: exportMethod("logs") } },
+    {
+      export: () => {
+        if (requests++ % 2 === 0) throw new ConveyorError(code, "too large");
+        return new Uint8Array(0);
+      },
     },
-  });
+  );
   const listen = `127.0.0.1:${freePort()}`;
   await server.listen(listen, "listen");
   await using sink = await openSink(

@@ -48,9 +48,12 @@ testOrSkip(
       await exported(source.port, ...names);
     }
     const metrics = records.pop()!;
-    assertEquals([metrics.recordType, metrics.metadata], ["otlp.metrics", {
-      items: "3",
-    }]);
+    assertEquals(
+      [metrics.recordType, metrics.metadata],
+      ["otlp.metrics", {
+        items: "3",
+      }],
+    );
     await using server = new PythonServer("otlp_server.py");
     await server.restart();
     await using sink = await openSink(

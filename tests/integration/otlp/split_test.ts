@@ -102,15 +102,15 @@ Deno.test("otlp source gives a retry the same keys, and equal new events other k
       assert(first !== second);
       return keys.filter(([each]) => each === first).length > 1;
     };
-    assertEquals([await isRepeat("1001"), await isRepeat("1001")], [
-      false,
-      true,
-    ]);
+    assertEquals(
+      [await isRepeat("1001"), await isRepeat("1001")],
+      [false, true],
+    );
     const milli = "1000000";
-    assertEquals([await isRepeat(milli), await isRepeat(milli)], [
-      false,
-      false,
-    ]);
+    assertEquals(
+      [await isRepeat(milli), await isRepeat(milli)],
+      [false, false],
+    );
 
     outcome = () => Promise.reject(new ConveyorError(Code.Unavailable, "stop"));
     await rejection(send(milli), Code.Unavailable);

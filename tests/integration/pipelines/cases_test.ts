@@ -155,16 +155,17 @@ async function testTransform(transform, given) {
 
 Deno.test("a case fails at a registered transform, until it states that records pass unchanged", async () => {
   const sinks = { write: [1, 2, 3].map((id) => ({ json: { id } })) };
-  const { code, stdout } = await testTransform({ transform: "model" }, {
-    sinks,
-  });
+  const { code, stdout } = await testTransform(
+    { transform: "model" },
+    { sinks },
+  );
   assertEquals(code, 1);
   assertMatch(stdout, /stage "model" needs a service .* under "transforms"/);
   const transforms = { model: [{ outputs: [{}] }] };
-  const after = await testTransform({ transform: "model" }, {
-    sinks,
-    transforms,
-  });
+  const after = await testTransform(
+    { transform: "model" },
+    { sinks, transforms },
+  );
   assertEquals(after.code, 0, after.stdout + after.stderr);
 });
 

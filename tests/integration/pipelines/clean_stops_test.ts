@@ -50,10 +50,10 @@ edges: [in -> minus -> mail]
   reset.book.isDown = true;
   const halves =
     "export default (r) => [0, 0.5].map((it) => ({ json: { n: r.json.n + it } }))";
-  await split.applyStages([{ id: "in", ...split.file() }, {
-    id: "split",
-    function: halves,
-  }]);
+  await split.applyStages([
+    { id: "in", ...split.file() },
+    { id: "split", function: halves },
+  ]);
   for (const each of [file, buffer, rewritten, reset, split, deleted]) {
     each.put(each === reset ? 299 : 300);
     await each.mail.gets(each === split ? 300.5 : 300);
@@ -136,11 +136,11 @@ Deno.test("a stop finishes the open call of a backlog and of a replay", async ()
   const small = { batch: { max_records: 5 } };
   await backlog.apply(backlog.file(), {}, small);
   replay.book.isDown = true;
-  await replay.apply(replay.file(), {}, {
-    ...small,
-    on_unavailable: "dead_letter",
-    retry: { max_attempts: 1 },
-  });
+  await replay.apply(
+    replay.file(),
+    {},
+    { ...small, on_unavailable: "dead_letter", retry: { max_attempts: 1 } },
+  );
   replay.put(300);
   await until(async () =>
     (await router.stage("replay", "book"))?.recordsDeadLettered === 300n
@@ -171,11 +171,14 @@ Deno.test("a replay to two sinks repeats nothing after a stop while one is down"
   });
   await using shop = await TwoSinks.start(router, "shop");
   const apply = (body: string) =>
-    shop.applyStages([{ id: "in", ...shop.file() }, {
-      id: "split",
-      function: `export default (r) => { ${body} }`,
-      on_error: "dead_letter",
-    }]);
+    shop.applyStages([
+      { id: "in", ...shop.file() },
+      {
+        id: "split",
+        function: `export default (r) => { ${body} }`,
+        on_error: "dead_letter",
+      },
+    ]);
   await apply("throw new Error('no')");
   shop.put(3);
   await until(async () =>

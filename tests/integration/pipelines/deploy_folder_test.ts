@@ -51,7 +51,7 @@ Deno.test("serve applies its folder at the start and on SIGHUP, and a wrong file
     const logged = (text: string, times: number) =>
       until(() =>
         router.process.lines.filter((line) => line.includes(text)).length ===
-          times
+        times
       );
     const as = { bearerToken: tokenOf("operator") };
     const says = async (word: string) => {

@@ -68,11 +68,14 @@ testOrSkip(kafkaMissing ?? postgresMissing, "kafka and postgres", async (t) => {
         order(1),
       ]);
       await hasRows("orders", 1);
-      assertEquals([...await sql`table orders`], [{
-        id: "1",
-        customer: "customer 1",
-        total: "1.5",
-      }]);
+      assertEquals(
+        [...await sql`table orders`],
+        [{
+          id: "1",
+          customer: "customer 1",
+          total: "1.5",
+        }],
+      );
       await shows("invalid input syntax for type bigint", "letters", "list");
     },
   );

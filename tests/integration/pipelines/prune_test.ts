@@ -15,8 +15,7 @@ testOrSkip(postgresMissing, "a removed pipeline and its slot", async () => {
   const slots = async () =>
     (await sql`select slot_name from pg_replication_slots`)
       .map(({ slot_name }) => slot_name);
-  const file = (id: string, slot: string) =>
-    `id: ${id}
+  const file = (id: string, slot: string) => `id: ${id}
 enabled: true
 stages:
   - { id: in, connector: { postgres: { url: "${url}", tables: [t], slot: ${slot} } } }

@@ -199,10 +199,10 @@ testOrSkip(postgresMissing, "blocks for postgres", async (t) => {
       seen.push(...await rows("select count(*), max(id) from spread"));
     });
     assertEquals(seen, ["0|null", "100|1099", "200|1199", "300|1299"]);
-    assertEquals([await spread("spread", "pid"), batch.asRecords], [
-      "400|4",
-      0,
-    ]);
+    assertEquals(
+      [await spread("spread", "pid"), batch.asRecords],
+      ["400|4", 0],
+    );
   });
 
   await t.step("commits no part after the lease has ended", async () => {

@@ -65,10 +65,10 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
     await copy.equals('Odd "name', 'select "b é", a from "Odd ""name"');
     assert(copy.seen.every(({ payload }) => !payload.includes("hidden")));
     const { key, columns } = copy.seen.at(-1)!.table;
-    assertEquals([key, columns], [["a", "b é"], [["b é", "text"], [
-      "a",
-      "character(5)",
-    ]]]);
+    assertEquals(
+      [key, columns],
+      [["a", "b é"], [["b é", "text"], ["a", "character(5)"]]],
+    );
     assertEquals(copy.notices("empty").slice(-2), ["copy", "copied"]);
     assertEquals([copy.notices("tmp_1"), copy.notices("history")], [[], []]);
 
@@ -186,10 +186,10 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
       const [before, change] = copy.seen.slice(-2);
       assertStringIncludes(change!.payload, '"json_nulls":["doc"]}');
       assert(before!.notice?.kind === "table");
-      assertEquals([before!.notice.serials, before!.notice.hasCopy], [
-        ["id"],
-        true,
-      ]);
+      assertEquals(
+        [before!.notice.serials, before!.notice.hasCopy],
+        [["id"], true],
+      );
       assertEquals(before!.notice.types, [
         {
           kind: "enum",
@@ -264,10 +264,10 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
       );
       await copy.settle();
       const { length } = copy.seen;
-      const keys = [["é2", "2026-01-01T01:00:00+01"], [
-        "gone",
-        "2026-01-01T00:00:00Z",
-      ]];
+      const keys = [
+        ["é2", "2026-01-01T01:00:00+01"],
+        ["gone", "2026-01-01T00:00:00Z"],
+      ];
       await driver.recopy!(copy.options, copy.stage, {
         tables: ["pairs"],
         keys,

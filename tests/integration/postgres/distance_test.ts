@@ -191,10 +191,10 @@ testOrSkip(
     await t.step("queries for rows share a round trip", async () => {
       await using owner = new AsyncDisposableStack();
       const connection = owner.adopt(
-        new RowConnection({
-          url: `${server.unpooledUrl}?sslmode=disable`,
-          tls: undefined,
-        }, {}),
+        new RowConnection(
+          { url: `${server.unpooledUrl}?sslmode=disable`, tls: undefined },
+          {},
+        ),
         (it) => it.close(),
       );
       const rows = (text: string, count: number) =>

@@ -131,9 +131,12 @@ testOrSkip(postgresMissing ?? pgbouncerMissing, "postgres pool", async (t) => {
       await using clean = await open({ ...given, table: "seen" });
       await dirty.write(row);
       await clean.write(row);
-      assertEquals([...await sql`delete from seen returning state`], [{
-        state: `${user} Europe/Oslo`,
-      }]);
+      assertEquals(
+        [...await sql`delete from seen returning state`],
+        [{
+          state: `${user} Europe/Oslo`,
+        }],
+      );
       assertEquals(
         (await sql`select from pg_locks where locktype = 'advisory'`).length,
         0,

@@ -19,10 +19,12 @@ testOrSkip(
     await sql(
       "create table orders (id serial primary key); create table other (n int)",
     );
-    const file = (pipeline: string, source: string) =>
-      `{ id: ${pipeline}, enabled: true, edges: [${
-        source.split(",")[0]
-      } -> out], stages: [
+    const file = (
+      pipeline: string,
+      source: string,
+    ) => `{ id: ${pipeline}, enabled: true, edges: [${
+      source.split(",")[0]
+    } -> out], stages: [
       { id: ${source}, connector: { postgres: { url: "${server.url}", tables: [orders] } } },
       { id: out, connector: log }] }`;
     const apply = (pipeline: string, source: string) =>
@@ -49,7 +51,7 @@ testOrSkip(
       await router.ctl("pause", id, "--drain");
       await until(async () =>
         (await sql("select from pg_replication_slots where active")).length ===
-          0
+        0
       );
       await insert();
     };
@@ -63,7 +65,7 @@ testOrSkip(
       assertEquals([said.match(/are never read/), await gaps()], [null, []]);
       await until(async () =>
         (await sql("select from pg_replication_slots where active")).length ===
-          0
+        0
       );
       await sql(/select pg_drop.*/.exec(said)![0]);
       await apply("p", "read");
@@ -129,8 +131,8 @@ testOrSkip(
           }], stages: [
         { id: ${source}, connector: { postgres: { url: "${server.url}", tables: [orders], existing_rows: true, slot: own } } },
         { id: ${sink}, connector: { postgres: { url: "${
-            server.url.replace(/\w+$/, "copy")
-          }", mirror: true } } }] }`,
+          server.url.replace(/\w+$/, "copy")
+        }", mirror: true } } }] }`,
         );
       const verify = async (id: string): Promise<void> => {
         const { code, stderr } = await router.ctl("verify", id);

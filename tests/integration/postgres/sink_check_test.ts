@@ -137,9 +137,11 @@ testOrSkip(postgresMissing, "postgres sink at apply", async (t) => {
     await using standby = await server.startStandby();
     const { url } = standby;
     for (
-      const given of [{}, { table: "new", create: true }, {
-        table: "t_{{key}}",
-      }]
+      const given of [
+        {},
+        { table: "new", create: true },
+        { table: "t_{{key}}" },
+      ]
     ) {
       assertMatch(await refusal({ url, ...given }), /read-only standby/);
     }

@@ -163,9 +163,12 @@ edges: [${id} -> out]`);
         ) as Reader,
       );
       const [record] = await reading.take(1);
-      assertEquals([JSON.parse(textOf(record!.payload)).after, reading.gaps], [{
-        id: 4,
-      }, []]);
+      assertEquals(
+        [JSON.parse(textOf(record!.payload)).after, reading.gaps],
+        [{
+          id: 4,
+        }, []],
+      );
     },
   );
 

@@ -171,10 +171,10 @@ edges: [in -> out]`);
       (await reading.take(2)).map((
         each,
       ) => [each.recordType, textOf(each.key)]),
-      [["public.orders.insert", '{"id":4}'], [
-        "public.late.insert",
-        '{"id":5}',
-      ]],
+      [
+        ["public.orders.insert", '{"id":4}'],
+        ["public.late.insert", '{"id":5}'],
+      ],
     );
   });
 

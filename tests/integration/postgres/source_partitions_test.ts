@@ -56,11 +56,11 @@ testOrSkip(postgresMissing, "postgres source on partitions", async (t) => {
       "insert into t values (1, 'a', 7, repeat('x', 9000)); update t set id = 3",
       2,
     );
-    assertEquals(changes[1], ['{"id":3}', { id: 1 }, {
-      id: 3,
-      part: "a",
-      code: 7,
-    }]);
+    assertEquals(changes[1], [
+      '{"id":3}',
+      { id: 1 },
+      { id: 3, part: "a", code: 7 },
+    ]);
   });
 
   await t.step("keeps the old row of a partition that is FULL", async () => {

@@ -64,10 +64,10 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
       `{"op":"truncate",${table},"before":null,"after":null}`,
     ]);
     const { key, recordType, eventTime } = records[2]!;
-    assertEquals([textOf(key), recordType], [
-      '{"id":2}',
-      "public.Or'ders.delete",
-    ]);
+    assertEquals(
+      [textOf(key), recordType],
+      ['{"id":2}', "public.Or'ders.delete"],
+    );
     assert(Math.abs(Number(eventTime!.seconds) - Date.now() / 1_000) < 600);
   });
 
@@ -116,13 +116,16 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
       alter table docs replica identity full; update docs set n = 2`);
       const records = await source.take(2);
       const [partial, full] = records.map(jsonOf);
-      assertEquals([partial.after, partial.unchanged], [{ id: 1, n: 1 }, [
-        "body",
-      ]]);
-      assertEquals([full.after.body.length, full.unchanged], [
-        500_000,
-        undefined,
-      ]);
+      assertEquals(
+        [partial.after, partial.unchanged],
+        [{ id: 1, n: 1 }, [
+          "body",
+        ]],
+      );
+      assertEquals(
+        [full.after.body.length, full.unchanged],
+        [500_000, undefined],
+      );
       assertEquals(records.map(({ key }) => textOf(key)), [
         '{"id":1}',
         '{"id":1}',
@@ -383,8 +386,11 @@ edges: [a -> out, b -> out]
     const { code, stderr } = await router.ctl("delete", "slots", "--force");
     assertEquals(code, 0);
     assertStringIncludes(stderr, "pg_drop_replication_slot('mine')");
-    assertEquals([...await sql`select slot_name from pg_replication_slots`], [{
-      slot_name: "mine",
-    }]);
+    assertEquals(
+      [...await sql`select slot_name from pg_replication_slots`],
+      [{
+        slot_name: "mine",
+      }],
+    );
   },
 );

@@ -396,7 +396,8 @@ Deno.test('the advice of "tables" works, and --table only names the table in a d
   // Each table of an append is read with the types of its own target.
   folder.write("a.csv", "n\nNA\n").write("b.csv", "m\nNA\n");
   await copy(folder, "*.csv set.db --tables a,b --append");
-  assertEquals([rows("set.db", "a"), rows("set.db", "b")], [[[null], [1]], [[
-    "NA",
-  ], ["x"]]]);
+  assertEquals(
+    [rows("set.db", "a"), rows("set.db", "b")],
+    [[[null], [1]], [["NA"], ["x"]]],
+  );
 });

@@ -135,8 +135,7 @@ test("the advice parts a healthy sink from a dead one, and both get each record 
       ({ text }) => void got[name].push(text),
       registered(router.url, name),
     );
-  const file = (more = "") =>
-    `id: both
+  const file = (more = "") => `id: both
 enabled: true
 stages:
   - { id: in, connector: { file: { path: in.jsonl } } }

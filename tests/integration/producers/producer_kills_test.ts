@@ -8,13 +8,16 @@ import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 
 Deno.test("a closed client's offset survives a kill, and a restored disk loses no record with a used number", async () => {
   const rows = new Map<string, string>();
-  await using sink = await serveSink({
-    capacity: () => ({ exactlyOnce: true }),
-    write({ id, text }) {
-      const key = id.idempotencyKey.toHex();
-      if (!rows.has(key)) rows.set(key, text);
+  await using sink = await serveSink(
+    {
+      capacity: () => ({ exactlyOnce: true }),
+      write({ id, text }) {
+        const key = id.idempotencyKey.toHex();
+        if (!rows.has(key)) rows.set(key, text);
+      },
     },
-  }, { address: "127.0.0.1:0", signals: false });
+    { address: "127.0.0.1:0", signals: false },
+  );
   await using router = await HostedRouter.start({ port: freePort() });
   await router.apply(`
 id: shop

@@ -49,12 +49,15 @@ async function startShop() {
       sidecarId: crypto.randomUUID(),
       routers: setup.url,
       grpcAddr: "127.0.0.1:0",
-      services: [{ name: "numbers", type: "source" }, {
-        name: "store",
-        type: "sink",
-        url: `http://${sink.address}`,
-        exactlyOnce: true,
-      }],
+      services: [
+        { name: "numbers", type: "source" },
+        {
+          name: "store",
+          type: "sink",
+          url: `http://${sink.address}`,
+          exactlyOnce: true,
+        },
+      ],
     });
     return `http://${(await setup.own(sidecar).start()).grpc}`;
   };

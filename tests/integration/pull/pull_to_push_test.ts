@@ -29,10 +29,10 @@ Deno.test("a pulled source is missed after an edit, until a producer pushes or i
   await pod.push({ id: { partition: 1, sequenceNumber: 1n }, text: "pulled" });
   await source.close();
   await router.apply(
-    chainOf("orders", [{ source: "shop" }, {
-      ...sink,
-      batch: { max_records: 7 },
-    }]),
+    chainOf("orders", [
+      { source: "shop" },
+      { ...sink, batch: { max_records: 7 } },
+    ]),
   );
   await until(async () => {
     const text = await problems();

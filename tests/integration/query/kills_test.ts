@@ -42,8 +42,8 @@ class Writer {
     this.#open = sql;
     await sql`insert into orders (writer)
       select ${number} from generate_series(1, ${
-      Math.ceil(random() ** 3 * 9_000)
-    }::int)`;
+        Math.ceil(random() ** 3 * 9_000)
+      }::int)`;
     await sql`update orders set changes = changes + 1, updated_at = now()
       where writer = ${number} and id % 50 = ${Math.floor(random() * 50)}`;
   }

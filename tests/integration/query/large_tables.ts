@@ -45,12 +45,12 @@ const values = {
 const kinds = `create schema kinds; create domain kinds.price as numeric(6, 2);
   create table kinds.a as select 1 as n;
   create table kinds.b as select ${
-  Object.entries(values).map(([type, texts], n) =>
-    `(array[${texts.map((it) => `'${it}'`)}])[n % ${
-      texts.length + 1
-    }]::${type} as c${n}`
-  )
-}, repeat('x', case n when 700 then 1000000 else 100 end) as note from generate_series(1, 1000) n;
+    Object.entries(values).map(([type, texts], n) =>
+      `(array[${texts.map((it) => `'${it}'`)}])[n % ${
+        texts.length + 1
+      }]::${type} as c${n}`
+    )
+  }, repeat('x', case n when 700 then 1000000 else 100 end) as note from generate_series(1, 1000) n;
   create view kinds.c as select c16::text as local, c16 from kinds.b;
   create table kinds.d as select 2 as n`;
 

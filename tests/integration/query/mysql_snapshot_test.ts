@@ -55,13 +55,15 @@ for (const flavor of flavors) {
         await copy(folder, from, {
           mysql: { url, table: `b.${eachTable}`, create: true },
         });
-        assertEquals([await contentOf("a"), await contentOf("b")], [
-          expected,
-          expected,
-        ]);
-        await copy(folder, { mysql: { url, query: "select 1 as n" } }, {
-          mysql: { url, table: "one.t", create: true },
-        });
+        assertEquals(
+          [await contentOf("a"), await contentOf("b")],
+          [expected, expected],
+        );
+        await copy(
+          folder,
+          { mysql: { url, query: "select 1 as n" } },
+          { mysql: { url, table: "one.t", create: true } },
+        );
         assertEquals(await server.count("one.t"), 1);
       },
     );
@@ -156,9 +158,10 @@ for (const flavor of flavors) {
         }`,
         "create table bank.b as select 2000 as total",
       );
-      await using runs = new Runs({ connector: "mysql", options: { url } }, {
-        snapshot: ["bank.*"],
-      });
+      await using runs = new Runs(
+        { connector: "mysql", options: { url } },
+        { snapshot: ["bank.*"] },
+      );
       const found = await runs.run(
         Infinity,
         () => server.query("update bank.b set total = total + 1"),
@@ -237,9 +240,11 @@ for (const flavor of flavors) {
         `create table odd.texts as select '{"a":\\n1}' as doc`,
         "create table odd.docs (doc json)",
       );
-      await copy(folder, { mysql: { url, snapshot: ["odd.texts"] } }, {
-        mysql: { url: server.url, table: "odd.docs" },
-      });
+      await copy(
+        folder,
+        { mysql: { url, snapshot: ["odd.texts"] } },
+        { mysql: { url: server.url, table: "odd.docs" } },
+      );
       assertEquals(
         await server.client("select json_value(doc, '$.a') from odd.docs"),
         "1\n",

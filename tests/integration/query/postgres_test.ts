@@ -106,12 +106,15 @@ const situations: Record<string, Situation> = {
       (select to_jsonb(typed) || '{"shifted":"[0:0]={1}"}' from typed) = (select to_jsonb(copy) from copy) as "isSame",
       string_agg(format_type(atttypid, atttypmod), ', ' order by attnum) as types
       from pg_attribute where attrelid = 'copy'::regclass and attnum > 0`;
-    assertEquals({ ...row }, {
-      isSame: true,
-      types:
-        "bigint[], bigint[], text[], numeric(4,2)[], double precision[], timestamp with time zone[], uuid[], " +
-        "jsonb, text, interval, inet, cidr, macaddr, tstzrange",
-    });
+    assertEquals(
+      { ...row },
+      {
+        isSame: true,
+        types:
+          "bigint[], bigint[], text[], numeric(4,2)[], double precision[], timestamp with time zone[], uuid[], " +
+          "jsonb, text, interval, inet, cidr, macaddr, tstzrange",
+      },
+    );
   },
 
   async "a null of JSON is reported, and the advice keeps it"(_, place) {
@@ -241,7 +244,7 @@ const situations: Record<string, Situation> = {
         await until(async () =>
           proxy.open === 0 || (await sql`select from pg_stat_activity
             where wait_event = 'ClientWrite' and clock_timestamp() - query_start > '1s'`)
-              .length > 0
+            .length > 0
         );
         rowsInKernel ||= proxy.bytesInKernel / 10_000;
         proxy.cut();
@@ -262,8 +265,7 @@ const situations: Record<string, Situation> = {
     );
     await using cleanup = new AsyncDisposableStack();
     cleanup.defer(async () => {
-      const dropSlot = () =>
-        server.sql`
+      const dropSlot = () => server.sql`
         select pg_drop_replication_slot(slot_name) from pg_replication_slots where not active`;
       await until(async () => (await dropSlot()).length > 0);
     });

@@ -153,10 +153,10 @@ const situations: Record<string, (place: Place) => Promise<void>> = {
     await using runs = new Runs(place, { ...byTime, key: ["note", "id"] });
     assertEquals(await runs.ids(9_001), range(1, 9_001));
     assertEquals(textOf(runs.records[0]!.key), '{"note":"a","id":1}');
-    assertEquals([await runs.ids(), await runs.ids()], [
-      range(9_002, 20_000),
-      [],
-    ]);
+    assertEquals(
+      [await runs.ids(), await runs.ids()],
+      [range(9_002, 20_000), []],
+    );
     assert(runs.cursor!.length < 100_000);
     await place.run(fill(20_001, 20_001));
     assertEquals(await runs.ids(), [20_001]);

@@ -17,8 +17,9 @@ import { readLargeTables } from "./large_tables.ts";
 import { range, Runs } from "./runs.ts";
 import { copy, eachTable } from "./snapshots.ts";
 
-const shop = (schema: string) =>
-  `create schema ${schema}; set search_path = ${schema};
+const shop = (
+  schema: string,
+) => `create schema ${schema}; set search_path = ${schema};
   create table staff (id int primary key, store int not null, boss int references staff);
   create table stores (id int primary key, head int not null references staff);
   alter table staff add foreign key (store) references stores;
@@ -80,8 +81,8 @@ const situations: Record<string, Situation> = {
           where attrelid = c.oid and attnum > 0 order by attnum) as columns,
         (select conname || pg_get_constraintdef(oid) from pg_constraint where conrelid = c.oid and contype = 'p')
         from pg_class c where relnamespace = ${schema}::regnamespace and relname in ${
-        server.sql(names)
-      } order by 1`,
+          server.sql(names)
+        } order by 1`,
     ];
     assertEquals(await shapeOf("a"), await shapeOf("shop"));
     const { error } = await folder.once("", 78);
@@ -259,10 +260,10 @@ const situations: Record<string, Situation> = {
       /Views are left out.*large.*left_out.*cities lacks capitals/,
     );
     assertEquals(await tablesIn(server, "i"), ["capitals", "cities"]);
-    assertEquals([
-      await server.count("i.cities"),
-      await server.count("i.capitals"),
-    ], [2, 1]);
+    assertEquals(
+      [await server.count("i.cities"), await server.count("i.capitals")],
+      [2, 1],
+    );
     await server.sql`create table public.cities_seen (n int)`;
     assertMatch(
       await copy(folder, from(["cit*"]), into(server, "j"), 78),
@@ -345,9 +346,11 @@ const situations: Record<string, Situation> = {
     await server.sql`drop table app.seats`;
     await copy(folder, source, { sqlite });
     const padded = (name: string) =>
-      copy(folder, {
-        postgres: { url, query: `select ${name} from app.users` },
-      }, { sqlite: { ...sqlite, table: "names" } });
+      copy(
+        folder,
+        { postgres: { url, query: `select ${name} from app.users` } },
+        { sqlite: { ...sqlite, table: "names" } },
+      );
     assertMatch(await padded("name"), /padding.*select ..name..::text/);
     assert(!(await padded("name::text")).includes("padding"));
     using file = new DatabaseSync(`${folder.path}/app.db`);
@@ -387,15 +390,19 @@ const situations: Record<string, Situation> = {
     );
     await replace();
     const query = "select 1 as id, date '2026-01-31' as day";
-    await copy(folder, { postgres: { url: server.url, query } }, {
-      postgres: {
-        url: server.url,
-        table: "l.t",
-        create: true,
-        key: ["id"],
-        on_conflict: "update",
+    await copy(
+      folder,
+      { postgres: { url: server.url, query } },
+      {
+        postgres: {
+          url: server.url,
+          table: "l.t",
+          create: true,
+          key: ["id"],
+          on_conflict: "update",
+        },
       },
-    });
+    );
     const [found] = await server
       .sql`select concat_ws(' ', name, total, pg_typeof(day)) as text from l.t`;
     assertEquals(found!.text, "longer 1.234 date");
@@ -480,9 +487,10 @@ const situations: Record<string, Situation> = {
     );
     await using proxy = new TcpProxy(server.port);
     const url = `postgres://reader:owl@127.0.0.1:${proxy.port}/postgres`;
-    await using runs = new Runs({ connector: "postgres", options: { url } }, {
-      snapshot: ["bank.*"],
-    });
+    await using runs = new Runs(
+      { connector: "postgres", options: { url } },
+      { snapshot: ["bank.*"] },
+    );
     const found = await runs.run(
       Infinity,
       () =>

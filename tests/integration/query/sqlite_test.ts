@@ -221,11 +221,14 @@ Deno.test("a snapshot of SQLite keeps the borders of batches if a sink finds a t
     await runs.run();
     return runs.lines !== "";
   };
-  assertEquals([
-    await hasBlocks(["a"], false),
-    await hasBlocks(["a", "times"], false),
-    await hasBlocks(["times"], true),
-  ], [true, false, true]);
+  assertEquals(
+    [
+      await hasBlocks(["a"], false),
+      await hasBlocks(["a", "times"], false),
+      await hasBlocks(["times"], true),
+    ],
+    [true, false, true],
+  );
 });
 
 Deno.test("the sample of a wide table of SQLite keeps the borders that stored cursors have", async () => {

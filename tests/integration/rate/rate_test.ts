@@ -76,11 +76,10 @@ Deno.test("two sidecars share the rate of a sink", async () => {
   await (await setup.admin()).apply({
     id: "p",
     enabled: true,
-    stages: [{ id: "in", source: "numbers" }, {
-      id: "out",
-      sink: "store",
-      rate,
-    }],
+    stages: [
+      { id: "in", source: "numbers" },
+      { id: "out", sink: "store", rate },
+    ],
     edges: ["in -> out"],
   });
   const times: number[] = [], urls: string[] = [], used = new Set<string>();

@@ -48,10 +48,11 @@ testOrSkip(redisMissing, "redis on a cluster", async (t) => {
     "the sink keeps its keys in the slot of the stream, also while the slot moves",
     async () => {
       for (
-        const [stream, start] of [["a", "{a}"], ["{b}c", "{b}c"], [
-          "d{",
-          "{d{}",
-        ]] as const
+        const [stream, start] of [
+          ["a", "{a}"],
+          ["{b}c", "{b}c"],
+          ["d{", "{d{}"],
+        ] as const
       ) {
         const options = sinkOptions(away, { stream });
         const hasKeys = () =>
@@ -61,9 +62,10 @@ testOrSkip(redisMissing, "redis on a cluster", async (t) => {
           );
         assertEquals(await sinkDriver.check!(options, stageOf()), []);
         await using sink = await openSink(sinkDriver, options);
-        assertEquals([await sink.write(["x"]), await sink.write(["x"])], [[
-          "ok",
-        ], ["ok"]]);
+        assertEquals(
+          [await sink.write(["x"]), await sink.write(["x"])],
+          [["ok"], ["ok"]],
+        );
         assertEquals(
           await cluster.use(stream, (redis) => redis.xlen(stream)),
           1,
@@ -113,8 +115,7 @@ testOrSkip(redisMissing, "redis on a cluster", async (t) => {
     "apply refuses a loop through two nodes",
     async () => {
       await using router = await HostedRouter.start();
-      const pipeline = (written: string, more = "") =>
-        `id: loop
+      const pipeline = (written: string, more = "") => `id: loop
 stages:
   - { id: in, connector: { redis: { url: "${home.url}", stream: a } }, ${more} }
   - { id: out, connector: { redis: { url: "redis://localhost:${away.port}", stream: ${written} } } }

@@ -99,10 +99,10 @@ test("redis sink bounds its keys and the stream, and forgets the keys of a delet
   );
   for (let round = 0; round < 2; round++) {
     await sink.write(numbers(10));
-    assertEquals(await server.entries("orders"), [["payload", "8"], [
-      "payload",
-      "9",
-    ]]);
+    assertEquals(await server.entries("orders"), [
+      ["payload", "8"],
+      ["payload", "9"],
+    ]);
     assertEquals(
       await server.use((redis) => redis.zcard("orders:conveyor:test/stage")),
       3,

@@ -97,9 +97,9 @@ testOrSkip(
       numbers(count),
     );
     await using after = new Reading(reader, cursor);
-    assertEquals([payloadsOf(await after.take(count - 1)), after.gaps], [
-      numbers(count).slice(1),
-      [],
-    ]);
+    assertEquals(
+      [payloadsOf(await after.take(count - 1)), after.gaps],
+      [numbers(count).slice(1), []],
+    );
   },
 );

@@ -96,10 +96,10 @@ Deno.test("a second run neither repeats nor lacks rows", async (t) => {
     );
     for (const id of [1, 2]) {
       folder.write(`inbox/${id}.csv`, `id\n${id}\n`);
-      assertEquals([await said("--data-dir nightly"), await count("nightly")], [
-        "",
-        id + 1,
-      ]);
+      assertEquals(
+        [await said("--data-dir nightly"), await count("nightly")],
+        ["", id + 1],
+      );
     }
     const when_done = { delete: true, after: "0s" };
     folder.pipeline({ read: files({ when_done }), out: table("nightly") });
@@ -130,19 +130,22 @@ Deno.test("a second run neither repeats nor lacks rows", async (t) => {
 
   await t.step("a sink that no record has reached lacks nothing", async () => {
     const pipeline = (read: object) =>
-      folder.pipeline({ read, out: table("c") }, {
-        edges: [{
-          from_stage: "read",
-          to_stage: "out",
-          condition: { record_type: "none" },
-        }],
-      });
+      folder.pipeline(
+        { read, out: table("c") },
+        {
+          edges: [{
+            from_stage: "read",
+            to_stage: "out",
+            condition: { record_type: "none" },
+          }],
+        },
+      );
     pipeline(csv());
     await said("--data-dir c");
-    assertEquals([await said("--data-dir c"), await said("--data-dir c")], [
-      "",
-      "",
-    ]);
+    assertEquals(
+      [await said("--data-dir c"), await said("--data-dir c")],
+      ["", ""],
+    );
     await assertRejects(() => count("c"));
     pipeline(csv({ types: { id: "text" } }));
     assertMatch(await said("--data-dir c"), /before the edit of "types"/);
@@ -153,10 +156,10 @@ Deno.test("a second run neither repeats nor lacks rows", async (t) => {
     await using admin = await AdminClient.connect(router.url);
     const apply = async (...names: string[]) => {
       const sinks = names.map((name) => [name, table(name, upsert)]);
-      folder.pipeline({ read: rows, ...Object.fromEntries(sinks) }, {
-        enabled: true,
-        edges: names.map((name) => `read -> ${name}`),
-      });
+      folder.pipeline(
+        { read: rows, ...Object.fromEntries(sinks) },
+        { enabled: true, edges: names.map((name) => `read -> ${name}`) },
+      );
       const [file] = readPipelines("p.yaml", folder.lines("p.yaml").join("\n"));
       const warnings: string[] = [];
       await admin.putPipeline(file!.config, {

@@ -121,10 +121,10 @@ testOrSkip(
       await sink.write([]);
       await sink.finish();
     }
-    assertEquals([folder.lines("t.csv"), folder.lines("t.jsonl")], [
-      ["id,note"],
-      [],
-    ]);
+    assertEquals(
+      [folder.lines("t.csv"), folder.lines("t.jsonl")],
+      [["id,note"], []],
+    );
     const sql =
       "select column_name, column_type from (describe from 't.parquet')";
     assertEquals(

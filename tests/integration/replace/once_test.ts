@@ -24,10 +24,10 @@ Deno.test("once replaces a table only by all of its input", async (t) => {
   };
   folder.pipeline({ read: { connector: { file: { path: "in*.csv" } } }, out });
   const assertRows = async (...rows: string[]): Promise<void> =>
-    assertEquals([
-      await db.rows("select n from t order by n"),
-      await db.drafts(),
-    ], [rows, []]);
+    assertEquals(
+      [await db.rows("select n from t order by n"), await db.drafts()],
+      [rows, []],
+    );
 
   await t.step("no input leaves the old rows", async () => {
     const { code, stderr } = await folder.run("once p.yaml");
@@ -65,11 +65,14 @@ Deno.test("once replaces a table only by all of its input", async (t) => {
   });
 
   await t.step("one source without input leaves the old rows", async () => {
-    folder.write("empty.csv", "n\n").pipeline({
-      some: { connector: { file: { path: "in2.csv" } } },
-      none: { connector: { file: { path: "empty.csv" } } },
-      out,
-    }, { edges: ["some -> out", "none -> out"] });
+    folder.write("empty.csv", "n\n").pipeline(
+      {
+        some: { connector: { file: { path: "in2.csv" } } },
+        none: { connector: { file: { path: "empty.csv" } } },
+        out,
+      },
+      { edges: ["some -> out", "none -> out"] },
+    );
     assertObjectMatch(await folder.once(), {
       replace: [{ outcome: "no input", source: "none" }],
     });

@@ -49,10 +49,11 @@ const situations: Record<string, (database: Database) => Promise<void>> = {
     await db.run(`create table c (${db.idColumn}, n int unique, v text);
       insert into c (n, v) values (1, 'old')`);
     for (const [on_conflict, kept] of [["nothing", "1 a"], ["update", "1 b"]]) {
-      await replace(db, { c: [{ n: 1, v: "a" }, { n: 1, v: "b" }] }, {
-        on_conflict,
-        key: ["n"],
-      });
+      await replace(
+        db,
+        { c: [{ n: 1, v: "a" }, { n: 1, v: "b" }] },
+        { on_conflict, key: ["n"] },
+      );
       assertEquals(await db.rows("select n, v from c"), [kept]);
     }
   },
@@ -201,20 +202,31 @@ testOrSkip(
       "an older snapshot sees all new rows if a column has widened",
       async () => {
         const load = (v: unknown) =>
-          replace(db, {
-            wide: Array.from({ length: 3_000 }, (_, n) => ({ n, v, f: 1 / 3 })),
-          }, { create: true });
+          replace(
+            db,
+            {
+              wide: Array.from({ length: 3_000 }, (_, n) => ({
+                n,
+                v,
+                f: 1 / 3,
+              })),
+            },
+            { create: true },
+          );
         await load(1);
         await sql.begin("isolation level repeatable read", async (early) => {
           await early`table other`;
           await load("a\tb");
           const found =
             await early`select v, f::text, count(*)::int from wide group by 1, 2`;
-          assertEquals([...found], [{
-            v: "a\tb",
-            f: `${1 / 3}`,
-            count: 3_000,
-          }]);
+          assertEquals(
+            [...found],
+            [{
+              v: "a\tb",
+              f: `${1 / 3}`,
+              count: 3_000,
+            }],
+          );
         });
         await db.run(
           `create function refuse() returns trigger language plpgsql as $$
@@ -271,9 +283,11 @@ testOrSkip(
       create user ada password 'elephant'; grant usage on schema s to ada; grant insert, select on s.d to ada`,
         );
         const load = () =>
-          replace(db, { "s.d": [{ n: 1 }] }, {
-            url: url.replace("//postgres", "//ada"),
-          });
+          replace(
+            db,
+            { "s.d": [{ n: 1 }] },
+            { url: url.replace("//postgres", "//ada") },
+          );
         await assertRejects(load, Error, "DELETE privilege");
         await db.run("grant delete on s.d to ada");
         await assertRejects(load, Error, 'CREATE privilege on the schema "s"');
@@ -321,10 +335,10 @@ testOrSkip(
           /Cannot trust the new rows, because the connection/,
         );
         await writer.close!();
-        assertEquals([await db.rows("table f"), await db.drafts()], [
-          ["0"],
-          [],
-        ]);
+        assertEquals(
+          [await db.rows("table f"), await db.drafts()],
+          [["0"], []],
+        );
       },
     );
   },

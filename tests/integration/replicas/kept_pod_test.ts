@@ -65,10 +65,11 @@ async function shopIn(setup: RouterSetup, isNear = false) {
     const file = `${setup.dataDir}/line.yaml`;
     await Deno.writeTextFile(
       file,
-      chainOf("line", [{ source: "numbers" }, {
-        transform: "count",
-        retry: { attempt_timeout: "3s" },
-      }, { sink }]),
+      chainOf("line", [
+        { source: "numbers" },
+        { transform: "count", retry: { attempt_timeout: "3s" } },
+        { sink },
+      ]),
     );
     const { code, stderr } = await ctl([
       "apply",

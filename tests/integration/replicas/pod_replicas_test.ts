@@ -163,12 +163,10 @@ test("a sidecar prefers its own pod, obeys selectors, and calls other pods while
   await near.server.close();
   await source.push(numbers(50, 51));
   await setup.boot(new URL(setup.url).host);
-  assertEquals([near.got, far.got.length, plain.got, eu.got], [
-    upTo(50),
-    50,
-    [],
-    upTo(100),
-  ]);
+  assertEquals(
+    [near.got, far.got.length, plain.got, eu.got],
+    [upTo(50), 50, [], upTo(100)],
+  );
 });
 
 test("another pod helps a transform that is behind in the pod of its source", async () => {

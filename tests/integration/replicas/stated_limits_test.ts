@@ -64,10 +64,11 @@ class Shop {
     id = "shop",
     more: Partial<Pipeline> = {},
   ): Promise<void> {
-    const stages = [{ id: "in", source: id }, { id: "work", ...stage }, {
-      id: "out",
-      sink: "store",
-    }];
+    const stages = [
+      { id: "in", source: id },
+      { id: "work", ...stage },
+      { id: "out", sink: "store" },
+    ];
     await (await this.setup.admin()).apply({
       id,
       enabled: true,
@@ -209,11 +210,10 @@ Deno.test("a stage with a backlog does not starve another stage at a service wit
   );
   go.resolve();
   await Promise.all([backlog, single]);
-  assertEquals([model.texts.indexOf("b:0"), model.most, store.texts.length], [
-    1,
-    1,
-    201,
-  ]);
+  assertEquals(
+    [model.texts.indexOf("b:0"), model.most, store.texts.length],
+    [1, 1, 201],
+  );
 });
 
 Deno.test("each record goes to a replica that accepts its type, or becomes a dead letter", async () => {
@@ -235,10 +235,10 @@ Deno.test("each record goes to a replica that accepts its type, or becomes a dea
       service_selector: { load_balance },
     });
     await shop.push(["c:0", "a:0", "b:0", "c:1", "a:1", "a:2", "b:1"]);
-    assertEquals([forA.texts, forB.texts], [["a:0", "a:1", "a:2"], [
-      "b:0",
-      "b:1",
-    ]]);
+    assertEquals(
+      [forA.texts, forB.texts],
+      [["a:0", "a:1", "a:2"], ["b:0", "b:1"]],
+    );
     assertEquals(store.texts, ["A:0", "B:0", "A:1", "A:2", "B:1"]);
     await using letters = await DeadLetterClient.connect(setup.url);
     const dead = await Array.fromAsync(letters.list());
@@ -301,9 +301,13 @@ Deno.test("a lookup is called by the method that it has, whatever it states", as
       lookup: { key_fields: ["text"] },
     });
     await shop.push(texts(70));
-    assertEquals([found, [...used], (await shop.stage()).errors], [texts(70), [
-      expected,
-    ], 0n], `${methods} ${supportsBatch}`);
+    assertEquals(
+      [found, [...used], (await shop.stage()).errors],
+      [texts(70), [
+        expected,
+      ], 0n],
+      `${methods} ${supportsBatch}`,
+    );
   }
 });
 
@@ -337,10 +341,10 @@ Deno.test("a transform whose GetCapabilities fails works without limits", async 
     await shop.serve(model, "model", ServiceType.Transform);
     await shop.apply({ transform: "model" });
     await shop.push(texts(50));
-    assertEquals([store.texts, (await shop.stage()).errors], [
-      loud(texts(50)),
-      0n,
-    ]);
+    assertEquals(
+      [store.texts, (await shop.stage()).errors],
+      [loud(texts(50)), 0n],
+    );
   }
 });
 

@@ -35,9 +35,10 @@ testOrSkip(minioMissing, "s3 follows a large Delta table", async (t) => {
       const id = await table.waitsAt();
       assert(id?.startsWith("delta"), `the first gap is ${id}`);
       assertEquals(await table.waitsAt(), id);
-      assertEquals([await read(), await read()], [["b", "stop Commit 3"], [
-        "",
-      ]]);
+      assertEquals(
+        [await read(), await read()],
+        [["b", "stop Commit 3"], [""]],
+      );
     },
   );
 

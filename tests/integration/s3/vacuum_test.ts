@@ -31,10 +31,10 @@ testOrSkip(minioMissing, "s3 follows a Delta table", async (t) => {
   ) {
     await t.step(`commits expire: ${name}`, async () => {
       using table = new DeltaBucket(server, `t${at}/`);
-      assertEquals([await table.play(steps), table.gaps], [
-        rows,
-        waits ? ["stop Commits "] : [],
-      ]);
+      assertEquals(
+        [await table.play(steps), table.gaps],
+        [rows, waits ? ["stop Commits "] : []],
+      );
       assertEquals([await table.read(), table.gaps], ["", []]);
     });
   }

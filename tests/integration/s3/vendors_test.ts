@@ -115,10 +115,13 @@ Deno.test("s3 and its roles use the domain of the region", () => {
     ]
   ) {
     const options = optionsOf(s3Sink, { bucket: "shop", region, web_identity });
-    assertEquals([bucketUrl(options), roleUrl(options)], [
-      `https://shop.s3.${region}.${domain}`,
-      `https://sts.${region}.${domain}`,
-    ]);
+    assertEquals(
+      [bucketUrl(options), roleUrl(options)],
+      [
+        `https://shop.s3.${region}.${domain}`,
+        `https://sts.${region}.${domain}`,
+      ],
+    );
   }
 });
 

@@ -50,16 +50,19 @@ function failing(fail, pass = (record) => record) {
 
 async function assertRefused(stage, signal?) {
   const stored = [];
-  const { refused } = await runTidily({
-    id: "p",
-    stages: [
-      { id: "in", source: rows },
-      spoil,
-      { id: "code", ...stage, on_error: "block" },
-      { id: "out", sink: ({ json }) => void stored.push(json.n) },
-    ],
-    edges: ["in -> spoil -> code -> out"],
-  }, { signal });
+  const { refused } = await runTidily(
+    {
+      id: "p",
+      stages: [
+        { id: "in", source: rows },
+        spoil,
+        { id: "code", ...stage, on_error: "block" },
+        { id: "out", sink: ({ json }) => void stored.push(json.n) },
+      ],
+      edges: ["in -> spoil -> code -> out"],
+    },
+    { signal },
+  );
   assertEquals([refused, stored], [1, good]);
 }
 
@@ -113,15 +116,18 @@ for (const [name, fail] of Object.entries(throws)) {
     const stored = [];
     const writeBatch = (all) => void stored.push(...all.map(call));
     await using server = await serveSink({ writeBatch }, local);
-    const { refused } = await runTidily({
-      id: "p",
-      stages: [
-        { id: "in", source: rows },
-        spoil,
-        { id: "out", sink: { url: server.url }, on_error: "block" },
-      ],
-      edges: ["in -> spoil -> out"],
-    }, { signal });
+    const { refused } = await runTidily(
+      {
+        id: "p",
+        stages: [
+          { id: "in", source: rows },
+          spoil,
+          { id: "out", sink: { url: server.url }, on_error: "block" },
+        ],
+        edges: ["in -> spoil -> out"],
+      },
+      { signal },
+    );
     assertEquals([refused, stored], [1, good]);
   });
 }

@@ -147,10 +147,13 @@ for (const kind of ["that goes on", "at its end", "at an address"]) {
 
 Deno.test("`finished` waits for a write whose caller has left, and for the flush after it", async () => {
   const work = new SlowWork();
-  const sink = await serveSink({
-    write: (_, { signal }) => work.run(signal),
-    flush: () => Promise.resolve(BigInt(work.events.push("flushed"))),
-  }, { address: "127.0.0.1:0", drainTimeoutMs: 1 });
+  const sink = await serveSink(
+    {
+      write: (_, { signal }) => work.run(signal),
+      flush: () => Promise.resolve(BigInt(work.events.push("flushed"))),
+    },
+    { address: "127.0.0.1:0", drainTimeoutMs: 1 },
+  );
   const client = await SinkClient.connect(`http://${sink.address}`, "s");
   const written = client.writeStream([recordOf(1n)]).next().catch(() => {});
   await work.has("begins");

@@ -112,14 +112,18 @@ Deno.test("the records of a closure wait too, and earlier ones do not run again"
   const stored: number[] = [];
   await runOnce<{ n: number }>({
     id: "p",
-    stages: [{ id: "in", source: [{ n: 1 }, { n: 2 }, { n: 3 }] }, {
-      id: "call",
-      function: (record) => {
-        if (record.json.n === 2 && errors.length > 0) throw errors.shift();
-        passed.push(record.json.n);
-        return record;
+    stages: [
+      { id: "in", source: [{ n: 1 }, { n: 2 }, { n: 3 }] },
+      {
+        id: "call",
+        function: (record) => {
+          if (record.json.n === 2 && errors.length > 0) throw errors.shift();
+          passed.push(record.json.n);
+          return record;
+        },
       },
-    }, { id: "out", sink: ({ json }) => stored.push(json.n) }],
+      { id: "out", sink: ({ json }) => stored.push(json.n) },
+    ],
     edges: ["in -> call -> out"],
   });
   assertEquals([passed, stored], [[1, 2, 3], [1, 2, 3]]);

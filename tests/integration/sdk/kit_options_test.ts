@@ -163,10 +163,10 @@ Deno.test("a source gets its acks, and is asked for its watermarks", async () =>
     }),
   );
   await until(() => source.seen.size === 3);
-  assertEquals([stored, source.seen], [
-    [7],
-    new Set([true, "shared", "watermarks"]),
-  ]);
+  assertEquals(
+    [stored, source.seen],
+    [[7], new Set([true, "shared", "watermarks"])],
+  );
 });
 
 Deno.test("a source with cursors reads each partition, skips, and learns its stored cursors", async () => {
@@ -218,9 +218,12 @@ Deno.test("a registration has its address, labels and group, and the errors of o
   assertEquals(options.errors[0], "registration: Error: store got partitions");
   await using registry = await RegistryClient.connect(setup.url);
   const [found] = await registry.listServices({});
-  assertEquals([
-    found!.endpoint!.host,
-    found!.endpoint!.port,
-    found!.metadata!.labels.zone,
-  ], ["localhost", register.port, "a"]);
+  assertEquals(
+    [
+      found!.endpoint!.host,
+      found!.endpoint!.port,
+      found!.metadata!.labels.zone,
+    ],
+    ["localhost", register.port, "a"],
+  );
 });

@@ -61,11 +61,10 @@ for (const [name, serve] of Object.entries(services)) {
     const letters = await line.letters();
     const count = (text: string) =>
       letters.filter((each) => each.includes(text)).length;
-    assertEquals([letters.length, count('"json.total"'), count("not JSON")], [
-      61,
-      60,
-      1,
-    ]);
+    assertEquals(
+      [letters.length, count('"json.total"'), count("not JSON")],
+      [61, 60, 1],
+    );
   });
 }
 

@@ -78,9 +78,10 @@ async function followPage(folder: string): Promise<void> {
   }).output(`trap 'kill -9 $(jobs -p)' ERR
     ${run}${await blockUnder(page, "Shut down")}`);
   assertStringIncludes(output, "Thank you");
-  assertEquals([...await database.sql`select key, cents from orders`], [
-    { key: "order-1", cents: 900 },
-  ]);
+  assertEquals(
+    [...await database.sql`select key, cents from orders`],
+    [{ key: "order-1", cents: 900 }],
+  );
 }
 
 async function runShop(folder: string, runtime: Runtime): Promise<void> {

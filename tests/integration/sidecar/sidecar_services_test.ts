@@ -51,14 +51,17 @@ for (const found of [false, true]) {
     const [port] = freePorts(1);
     const keys = new Map<number, Set<string>>();
     let calls = 0;
-    await using _store = await serveSink({
-      write: (record) => {
-        const seen = keys.get(numberOf(record)) ?? new Set();
-        keys.set(numberOf(record), seen.add(`${record.id?.idempotencyKey}`));
-        if (++calls <= 20) throw new Error("not yet");
+    await using _store = await serveSink(
+      {
+        write: (record) => {
+          const seen = keys.get(numberOf(record)) ?? new Set();
+          keys.set(numberOf(record), seen.add(`${record.id?.idempotencyKey}`));
+          if (++calls <= 20) throw new Error("not yet");
+        },
+        capacity: () => ({ exactlyOnce: true }),
       },
-      capacity: () => ({ exactlyOnce: true }),
-    }, { address: `127.0.0.1:${port}`, id: "store", signals: false });
+      { address: `127.0.0.1:${port}`, id: "store", signals: false },
+    );
     await using sidecar = new Sidecar({
       sidecarId: "pod-1",
       routers: setup.url,
@@ -232,21 +235,24 @@ for (const found of [false, true]) {
       (record) => void stored.push(numberOf(record)),
       { address: `127.0.0.1:${first}`, id: "store", signals: false },
     );
-    await using _numbers = await serveSource({
-      async *pull({ sourceId, positions, signal }) {
-        const from = positions.get(0) ?? 1n;
-        asked.push(from);
-        for (
-          const { id, payload } of numbers(last, 1).slice(Number(from) - 1)
-        ) {
-          yield { id: { ...id, sourceId }, payload };
-        }
-        await aborted(signal);
+    await using _numbers = await serveSource(
+      {
+        async *pull({ sourceId, positions, signal }) {
+          const from = positions.get(0) ?? 1n;
+          asked.push(from);
+          for (
+            const { id, payload } of numbers(last, 1).slice(Number(from) - 1)
+          ) {
+            yield { id: { ...id, sourceId }, payload };
+          }
+          await aborted(signal);
+        },
+        acknowledge: (acks) => {
+          for (const { recordId } of acks) acked.add(recordId!.sequenceNumber);
+        },
       },
-      acknowledge: (acks) => {
-        for (const { recordId } of acks) acked.add(recordId!.sequenceNumber);
-      },
-    }, { address: `127.0.0.1:${second}`, id: "numbers", signals: false });
+      { address: `127.0.0.1:${second}`, id: "numbers", signals: false },
+    );
     const sidecarOf = (sidecarId: string): Sidecar =>
       new Sidecar({
         sidecarId,

@@ -78,10 +78,10 @@ testOrSkip(kafkaMissing ?? natsMissing, "a reset to a time", async (t) => {
       await arrive(all);
       const file = `${cluster.folder}/edited.yaml`;
       for (
-        const [since, wanted] of [[time, later], [
-          "2020-01-31T08:00:00+02:00",
-          all,
-        ]] as const
+        const [since, wanted] of [
+          [time, later],
+          ["2020-01-31T08:00:00+02:00", all],
+        ] as const
       ) {
         await Deno.writeTextFile(
           file,

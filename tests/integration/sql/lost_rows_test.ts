@@ -217,9 +217,12 @@ testOrSkip(postgresMissing, "rows of databases", async (t) => {
           .match(/lacks the earlier.*conveyor (offsets .*? --yes)/);
       await sql.unsafe(`drop table copied; insert into days values (${id})`);
       await until(async () => await refusal() !== null);
-      assertEquals([...await sql`select to_regclass('copied') as t`], [{
-        t: null,
-      }]);
+      assertEquals(
+        [...await sql`select to_regclass('copied') as t`],
+        [{
+          t: null,
+        }],
+      );
       return (await refusal())![1]!.split(" ");
     };
     await apply();

@@ -230,10 +230,11 @@ async function checkSink(db: Database, t: Deno.TestContext): Promise<void> {
   await t.step("no record passes a key that cannot change", async () => {
     await using sink = await open("users");
     const later = '{"mail":"b","v":3}';
-    const refused = keyUpdate({ mail: "A" }, { mail: "b" }, {
-      mail: "b",
-      v: 9,
-    });
+    const refused = keyUpdate(
+      { mail: "A" },
+      { mail: "b" },
+      { mail: "b", v: 9 },
+    );
     await assertWaits(
       sink.write([refused, later]),
       Code.Aborted,

@@ -64,9 +64,12 @@ export async function assertTombstonesDelete(
     tombstone('{"x":"1.10","b":"é\\n"}'),
   ]);
   assertStringIncludes(one!, "must have a value for the key column");
-  assertEquals([whole, await database.texts("select a from pairs")], ["ok", [
-    "1.1",
-  ]]);
+  assertEquals(
+    [whole, await database.texts("select a from pairs")],
+    ["ok", [
+      "1.1",
+    ]],
+  );
 
   // Without the option, a row with the key and the text shows the delete as an empty text.
   await database.execute("create table latest (k text primary key, v text)");

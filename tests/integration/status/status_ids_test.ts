@@ -17,10 +17,10 @@ Deno.test("ctl status shows a stage and a source named constructor", async () =>
   await using admin = await AdminClient.connect(setup.url);
   await admin.createPipeline({
     id: "p",
-    stages: [{ id: "in", source: "constructor" }, {
-      id: "constructor",
-      sink: "store",
-    }],
+    stages: [
+      { id: "in", source: "constructor" },
+      { id: "constructor", sink: "store" },
+    ],
     edges: [edge("in", "constructor")],
   });
   const { stdout, stderr } = await ctl(["status", "--router", setup.url]);

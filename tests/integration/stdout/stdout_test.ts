@@ -58,9 +58,9 @@ testOrSkip(
     }).output();
     const batch = (letter: string) => `${letter.repeat(99)}\n`.repeat(3000);
     const whole = `\n${batch("a")}${batch("b")}`;
-    assertEquals([code, new TextDecoder().decode(stdout).endsWith(whole)], [
-      0,
-      true,
-    ]);
+    assertEquals(
+      [code, new TextDecoder().decode(stdout).endsWith(whole)],
+      [0, true],
+    );
   },
 );

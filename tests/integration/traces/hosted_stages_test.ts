@@ -80,11 +80,10 @@ for (const protocol of ["http/protobuf", "grpc"] as const) {
         "route numbers at 1: settled",
         "  sink store at 1: done",
       ]);
-      assertEquals([
-        root.traceId,
-        root.traceState,
-        root.attributes["service.name"],
-      ], [traceId, "shop=1", "conveyor-router"]);
+      assertEquals(
+        [root.traceId, root.traceState, root.attributes["service.name"]],
+        [traceId, "shop=1", "conveyor-router"],
+      );
       const [from, to] = [+root.startTimeUnixNano, +root.endTimeUnixNano];
       assert(startNs < from && from < to && to < Date.now() * 1e6);
     },

@@ -58,12 +58,10 @@ Deno.test("ctl trace follows records of another router: waiting, settled, dead l
     const [found, ...more] = JSON.parse(
       (await trace("2", "-o", "json")).stdout,
     );
-    assertEquals([found.state, found.process, found.dead_letter_id, more], [
-      "dead_letter",
-      "router 2",
-      letter!.deadLetterId,
-      [],
-    ]);
+    assertEquals(
+      [found.state, found.process, found.dead_letter_id, more],
+      ["dead_letter", "router 2", letter!.deadLetterId, []],
+    );
   }
   assertSays(await trace("1"), "STATE\nsettled\n");
   const unknown = await trace("1", "--partition", "7");

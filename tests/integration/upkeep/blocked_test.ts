@@ -66,17 +66,22 @@ testOrSkip(
   async (t) => {
     await using server = await PostgresServer.start();
     const to = await postgresSite(server);
-    await appendTwice(t, await postgresSite(server), to, [{
-      advice: "Drop what uses the column",
-      async place() {
-        await to.query("create materialized view rates as select rate from t");
-        return {
-          async [Symbol.asyncDispose]() {
-            await to.query("drop materialized view rates");
-          },
-        };
+    await appendTwice(t, await postgresSite(server), to, [
+      {
+        advice: "Drop what uses the column",
+        async place() {
+          await to.query(
+            "create materialized view rates as select rate from t",
+          );
+          return {
+            async [Symbol.asyncDispose]() {
+              await to.query("drop materialized view rates");
+            },
+          };
+        },
       },
-    }, { advice: "End the transactions", place: () => to.report!(["t"]) }]);
+      { advice: "End the transactions", place: () => to.report!(["t"]) },
+    ]);
   },
 );
 

@@ -156,15 +156,18 @@ testOrSkip(postgresMissing, "a key after the rows", async (t) => {
     };
     const write = { url: to.url, table: "t", create: true, replace: true };
     const fold = "export default (it) => ({ json: { ...it.json, code: 'a' } })";
-    const { refused, refused_file } = await runOnce({
-      id: "folds",
-      stages: [
-        { id: "read", connector: { postgres: read } },
-        { id: "fold", function: fold },
-        { id: "write", connector: { postgres: write } },
-      ],
-      edges: ["read -> fold -> write"],
-    }, { onWarning: () => {} });
+    const { refused, refused_file } = await runOnce(
+      {
+        id: "folds",
+        stages: [
+          { id: "read", connector: { postgres: read } },
+          { id: "fold", function: fold },
+          { id: "write", connector: { postgres: write } },
+        ],
+        edges: ["read -> fold -> write"],
+      },
+      { onWarning: () => {} },
+    );
     assertEquals(refused, 1);
     await Deno.remove(refused_file!);
     assertEquals(await tables(), []);

@@ -153,9 +153,12 @@ const situations: Record<string, Situation> = {
     assertEquals(await run(from, to, { table: "banks", replace: true }), "");
     assertEquals(await shapeOf(to), shape);
     for (
-      const [table, mode] of [["banks", { replace: true }], ["loans", {
-        key: "id",
-      }]] as const
+      const [table, mode] of [
+        ["banks", { replace: true }],
+        ["loans", {
+          key: "id",
+        }],
+      ] as const
     ) {
       await from.query(newRows);
       assertMatch(

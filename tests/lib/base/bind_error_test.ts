@@ -39,9 +39,9 @@ Deno.test("bindError() contains the reason, the address and the name of its opti
       error.message,
       `Cannot listen on "a:1" ("grpcAddr"): ${reason}`,
     );
-    assertEquals([error.code, error.details[0]?.field], [
-      Code.Unavailable,
-      "grpcAddr",
-    ]);
+    assertEquals(
+      [error.code, error.details[0]?.field],
+      [Code.Unavailable, "grpcAddr"],
+    );
   }
 });

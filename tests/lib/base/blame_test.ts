@@ -49,12 +49,15 @@ Deno.test("blame() reads codes and statuses", () => {
 
 Deno.test("namesQuota() reads the server's own words, and not those of the record", () => {
   const names = (message, record = "") => namesQuota(message, () => record);
-  assertEquals([
-    names("API rate limit exceeded"),
-    names("Error code: 429"),
-    names("ThrottlingException"),
-    names("status 429, rate limit reached", '{"n":429}'),
-    names("a quotation mark is missing in line 429"),
-    names("cannot parse: 429 Quota Road", "429 Quota Road"),
-  ], [true, true, true, true, false, false]);
+  assertEquals(
+    [
+      names("API rate limit exceeded"),
+      names("Error code: 429"),
+      names("ThrottlingException"),
+      names("status 429, rate limit reached", '{"n":429}'),
+      names("a quotation mark is missing in line 429"),
+      names("cannot parse: 429 Quota Road", "429 Quota Road"),
+    ],
+    [true, true, true, true, false, false],
+  );
 });

@@ -40,10 +40,10 @@ Deno.test("takeBytes() does not use a large buffer for a small message", () => {
 
 Deno.test("returnBytes() keeps a limited number of buffers and bytes", () => {
   for (
-    const [size, kept] of [[pooledBytesMin, pooledBuffersMax], [
-      pooledBytesMax / 4,
-      4,
-    ]] as const
+    const [size, kept] of [
+      [pooledBytesMin, pooledBuffersMax],
+      [pooledBytesMax / 4, 4],
+    ] as const
   ) {
     const takeAll = () =>
       Array.from({ length: kept + 3 }, () => takeBytes(size));

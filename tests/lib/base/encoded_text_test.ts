@@ -21,10 +21,10 @@ Deno.test("unescaped() takes escapes that stand for no character", () => {
 Deno.test("encodedWords() reads Base64 behind other characters, and hex", () => {
   const found = [...encodedWords(`- x${btoa("hello")} 68656c6c6f`)]
     .filter(({ decoded }) => decoded === "hello");
-  assertEquals(found.map(({ start, end }) => [start, end]), [[2, 11], [
-    12,
-    22,
-  ]]);
+  assertEquals(found.map(({ start, end }) => [start, end]), [
+    [2, 11],
+    [12, 22],
+  ]);
 });
 
 Deno.test("base64Text() reads the alphabet of URLs, and a cut word", () => {

@@ -12,11 +12,10 @@ Deno.test("Code has the numbers of gRPC", () => {
     typeof code === "number"
   );
   assertEquals(numbers, Array.from({ length: 16 }, (_, i) => i + 1));
-  assertEquals([Code.InvalidArgument, Code.Unavailable, Code.Unauthenticated], [
-    3,
-    14,
-    16,
-  ]);
+  assertEquals(
+    [Code.InvalidArgument, Code.Unavailable, Code.Unauthenticated],
+    [3, 14, 16],
+  );
 });
 
 Deno.test("invalidArgument() names the field, the rule and the value", () => {
@@ -37,10 +36,10 @@ Deno.test("asConveyorError() keeps a ConveyorError, and wraps any other value as
   assertStrictEquals(asConveyorError(known), known);
   const cause = new TypeError("x is undefined");
   const wrapped = asConveyorError(cause);
-  assertEquals([wrapped.code, wrapped.message], [
-    Code.Internal,
-    "x is undefined",
-  ]);
+  assertEquals(
+    [wrapped.code, wrapped.message],
+    [Code.Internal, "x is undefined"],
+  );
   assertStrictEquals(wrapped.cause, cause);
   assertEquals(asConveyorError("text").message, "text");
 });

@@ -41,10 +41,10 @@ Deno.test("log writes one JSON object per line in the format json", async () => 
   const lines = await written({ format: "json", level: "DEBUG" });
   const [details, warning] = lines.map((line) => JSON.parse(line));
   assertEquals([details.level, details.message], ["DEBUG", "details"]);
-  assertEquals([warning.sink, warning.message], [
-    "archive",
-    "Cannot reach sink",
-  ]);
+  assertEquals(
+    [warning.sink, warning.message],
+    ["archive", "Cannot reach sink"],
+  );
   assert(warning.error.includes("refused"));
 });
 

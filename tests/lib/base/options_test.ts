@@ -15,10 +15,10 @@ Deno.test("options have a default, and accept values in range", () => {
     [1, 3],
   );
   assertEquals(numberOption("n", 0.5, 1, 0, 1), 0.5);
-  assertEquals([timeOption("t", undefined, 9), timeOption("t", 0, 9, 0)], [
-    9,
-    0,
-  ]);
+  assertEquals(
+    [timeOption("t", undefined, 9), timeOption("t", 0, 9, 0)],
+    [9, 0],
+  );
   assertEquals(requiredString("s", "x"), "x");
 });
 

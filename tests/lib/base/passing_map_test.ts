@@ -18,8 +18,8 @@ Deno.test("PassingMap keeps the latest values, in order, until they are deleted"
 Deno.test("PassingMap frees deleted values, even if it is old", async () => {
   const script = `
     import { PassingMap } from "${
-    import.meta.resolve("../../../lib/base/passing_map.ts")
-  }";
+      import.meta.resolve("../../../lib/base/passing_map.ts")
+    }";
     const map = new PassingMap();
     let peak = 0;
     for (let i = 0; i < 100_000; i++) {
@@ -40,8 +40,8 @@ Deno.test("PassingMap frees deleted values, even if it is old", async () => {
 Deno.test("PassingMap leaves no old garbage when one key at a time passes", () =>
   assertDiesYoung(`
     import { PassingMap } from "${
-    import.meta.resolve("../../../lib/base/passing_map.ts")
-  }";
+      import.meta.resolve("../../../lib/base/passing_map.ts")
+    }";
     const map = new PassingMap();
     function repeat() {
       for (let i = 0; i < 1_000; i++) map.set(i, i).delete(i);

@@ -7,10 +7,11 @@ import { secretHider } from "../../../lib/base/secret_hider.ts";
 Deno.test("secretHider() finds a secret in each of its spellings", () => {
   const long = "t.k+n/".repeat(20);
   const hide = secretHider(
-    new Map([["<url>", "postgres://u:pa55@db/x"], ["<long>", long], [
-      "<none>",
-      "",
-    ]]),
+    new Map([
+      ["<url>", "postgres://u:pa55@db/x"],
+      ["<long>", long],
+      ["<none>", ""],
+    ]),
   );
   assertEquals(
     [

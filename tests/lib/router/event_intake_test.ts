@@ -155,13 +155,16 @@ Deno.test("events in reused buffers keep their texts and own keys, through retri
     });
     return byKey;
   });
-  world.flow.setPipeline(straight({}, {
-    stages: [
-      stage("orders", "source"),
-      ...sinks.map((sink) => stage(sink, "sink", retries(9, 10))),
-    ],
-    edges: sinks.map((sink) => edge("orders", sink)),
-  }));
+  world.flow.setPipeline(straight(
+    {},
+    {
+      stages: [
+        stage("orders", "source"),
+        ...sinks.map((sink) => stage(sink, "sink", retries(9, 10))),
+      ],
+      edges: sinks.map((sink) => edge("orders", sink)),
+    },
+  ));
   const all = texts(1_500).map((text) => text.padEnd(400, "."));
   const calls = [];
   let returned = 0;

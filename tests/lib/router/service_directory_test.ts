@@ -169,11 +169,10 @@ Deno.test("StateDirectory.pick() uses the services that are registered at the ti
   assertEquals(await picked(), undefined);
   register.add("a");
   register.add("b");
-  assertEquals([await picked(), await picked(), await picked()], [
-    "a",
-    "b",
-    "a",
-  ]);
+  assertEquals(
+    [await picked(), await picked(), await picked()],
+    ["a", "b", "a"],
+  );
   register.drain("b");
   assertEquals([await picked(), await picked()], ["a", "a"]);
 });

@@ -60,9 +60,13 @@ function routerOf(state: State) {
   const unused = (): never => {
     throw new Error("no stage is pulled or hosted");
   };
-  const directory = new StateDirectory(state, pool, { of: unused }, {
-    instance: unused,
-  }, () => 0);
+  const directory = new StateDirectory(
+    state,
+    pool,
+    { of: unused },
+    { instance: unused },
+    () => 0,
+  );
   directory.changed();
   const offered = (stage: ServedStage): string[] => {
     const ids = new Set<string>();

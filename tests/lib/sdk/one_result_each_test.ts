@@ -23,9 +23,10 @@ const source: Service<SourceServiceMethods> = serviceOf(
 );
 
 Deno.test("serveSink() reports nothing as written if writeBatch returns too few results", async () => {
-  await using server = await serveSink({
-    writeBatch: () => Promise.resolve([undefined]),
-  }, { address });
+  await using server = await serveSink(
+    { writeBatch: () => Promise.resolve([undefined]) },
+    { address },
+  );
   await using c = await SinkClient.connect(`http://${server.address}`, "s");
   const { results } = await c.writeBatch({
     records: [recordOf(1n), recordOf(2n)],

@@ -82,9 +82,11 @@ Deno.test("a handler cannot pass the name of its service on to another one", asy
   const channel = await Channel.connect(sink.url);
   const records = [{ id: { sourceId: "a", sequenceNumber: 1n } }];
   const metadata = { ...serviceMetadata(name), "conveyor-other": "1" };
-  await channel.unary(sinkService.methods.writeBatch, { batch: { records } }, {
-    metadata,
-  });
+  await channel.unary(
+    sinkService.methods.writeBatch,
+    { batch: { records } },
+    { metadata },
+  );
   await channel.close();
   assertEquals(seen.filter((each) => each.startsWith("conveyor")), [
     "conveyor-other",

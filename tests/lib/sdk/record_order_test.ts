@@ -66,10 +66,11 @@ async function answersOf(
   await using server = await serveSink(write, { address, ...options });
   const channel = await Channel.connect(`http://${server.address}`);
   try {
-    const { message } = await channel.unary(sinkService.methods.writeBatch, {
-      batch: { records },
-      options: { acceptsNotTried },
-    }, { timeoutMs });
+    const { message } = await channel.unary(
+      sinkService.methods.writeBatch,
+      { batch: { records }, options: { acceptsNotTried } },
+      { timeoutMs },
+    );
     return message.results.map(({ success, notTried }) =>
       success ? "written" : notTried ? "not tried" : "failed"
     );
@@ -190,9 +191,10 @@ Deno.test("a function for whole batches can report records as not tried", async 
     "failed",
     "failed",
   ]);
-  await using transform = await serveTransform({
-    transformBatch: ([first]) => Promise.resolve([first!, full, notTried]),
-  }, { address });
+  await using transform = await serveTransform(
+    { transformBatch: ([first]) => Promise.resolve([first!, full, notTried]) },
+    { address },
+  );
   const channel = await Channel.connect(`http://${transform.address}`);
   const { message } = await channel.unary(
     transformService.methods.processBatch,

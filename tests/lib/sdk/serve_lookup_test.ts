@@ -57,10 +57,13 @@ Deno.test("serveLookup() fails a record if the function returns no object", asyn
     "l",
   );
   const { status, errorMessage } = await client.lookup(from("SEA"), []);
-  assertEquals([status, errorMessage], [
-    LookupStatus.Error,
-    'a lookup must return an object or null, but returned "Seattle"',
-  ]);
+  assertEquals(
+    [status, errorMessage],
+    [
+      LookupStatus.Error,
+      'a lookup must return an object or null, but returned "Seattle"',
+    ],
+  );
 });
 
 Deno.test("serveLookup() returns the results of a batch in order, with its statistics", async () => {

@@ -125,11 +125,10 @@ Deno.test("serveSink() fails the call, or the record of a stream, with a Conveyo
       assert(refused.message.includes("a row is too long"), refused.message);
       for await (const result of client.writeStream([recordOf(1n)])) {
         const { success, retryable, error } = result;
-        assertEquals([success, retryable, error], [
-          false,
-          false,
-          "a row is too long",
-        ]);
+        assertEquals(
+          [success, retryable, error],
+          [false, false, "a row is too long"],
+        );
       }
     },
   );

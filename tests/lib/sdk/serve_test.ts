@@ -252,10 +252,10 @@ testOrSkip(
 Deno.test("serve() passes errors to onError that it hides from callers", async () => {
   const told: [string, unknown][] = [];
   const fault = new Error("the disk is full");
-  await using server = await serveSink({
-    write: () => {},
-    flush: () => Promise.reject(fault),
-  }, { address, onError: (where, error) => void told.push([where, error]) });
+  await using server = await serveSink(
+    { write: () => {}, flush: () => Promise.reject(fault) },
+    { address, onError: (where, error) => void told.push([where, error]) },
+  );
   await using client = await SinkClient.connect(
     `http://${server.address}`,
     "s",

@@ -227,12 +227,15 @@ Deno.test("serveTransform() handles whole batches if transformBatch is given", a
     3: [{}, {}],
     4: new Error("no remedy"),
   };
-  await using server = await serveTransform({
-    transformBatch: (records) =>
-      Promise.resolve(
-        records.map(({ id }) => outputs[String(id!.sequenceNumber)] as never),
-      ),
-  }, { address });
+  await using server = await serveTransform(
+    {
+      transformBatch: (records) =>
+        Promise.resolve(
+          records.map(({ id }) => outputs[String(id!.sequenceNumber)] as never),
+        ),
+    },
+    { address },
+  );
   await using client = await TransformClient.connect(
     `http://${server.address}`,
     "t",
@@ -250,9 +253,10 @@ Deno.test("serveTransform() handles whole batches if transformBatch is given", a
 });
 
 Deno.test("serveTransform() fails every record if transformBatch returns a wrong number of results", async () => {
-  await using server = await serveTransform({
-    transformBatch: () => Promise.resolve([null]),
-  }, { address });
+  await using server = await serveTransform(
+    { transformBatch: () => Promise.resolve([null]) },
+    { address },
+  );
   await using client = await TransformClient.connect(
     `http://${server.address}`,
     "t",

@@ -65,21 +65,25 @@ Deno.test("Flush with wait_for_completion answers once the pending write is dura
   const events: string[] = [];
   const writing = Promise.withResolvers<void>();
   const release = Promise.withResolvers<void>();
-  await using server = await serveSink({
-    write: async () => {
-      writing.resolve();
-      await release.promise;
-      events.push("written");
+  await using server = await serveSink(
+    {
+      write: async () => {
+        writing.resolve();
+        await release.promise;
+        events.push("written");
+      },
+      flush: () => Promise.resolve(BigInt(events.push("flushed"))),
     },
-    flush: () => Promise.resolve(BigInt(events.push("flushed"))),
-  }, { address: "127.0.0.1:0" });
+    { address: "127.0.0.1:0" },
+  );
   await using client = await SinkClient.connect(
     `http://${server.address}`,
     "s",
   );
-  const write = client.writeBatch({ records: [recordOf(1n)] }, {
-    requireAck: false,
-  });
+  const write = client.writeBatch(
+    { records: [recordOf(1n)] },
+    { requireAck: false },
+  );
   await writing.promise;
   const flushed = client.flush().then((answer) => {
     events.push("answered");

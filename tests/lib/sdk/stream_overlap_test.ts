@@ -57,13 +57,16 @@ Deno.test("serveTransform() handles records of a stream at the same time, and an
 Deno.test("serveSink() writes records of a stream at the same time, answers in order, and commits last", async () => {
   const reverse = new Reverse(5);
   const events: string[] = [];
-  await using server = await serveSink({
-    write: async (record) => {
-      await reverse.pass();
-      events.push(`write ${record.id?.sequenceNumber}`);
+  await using server = await serveSink(
+    {
+      write: async (record) => {
+        await reverse.pass();
+        events.push(`write ${record.id?.sequenceNumber}`);
+      },
+      flush: () => Promise.resolve(BigInt(events.push("flush"))),
     },
-    flush: () => Promise.resolve(BigInt(events.push("flush"))),
-  }, { address, concurrency: 5, order: "none" });
+    { address, concurrency: 5, order: "none" },
+  );
   await using client = await SinkClient.connect(
     `http://${server.address}`,
     "s",

@@ -25,14 +25,18 @@ const localEndpoint = "http://localhost:1";
 function podWith(error?: ConveyorError, target = {}) {
   const service = { connection: 1, calls: 0 };
   const list = [{ serviceName: "store", serviceType: 3, localEndpoint }];
-  const passed = new PassedCalls("pod", { list }, {
-    call: (_url, _method, request) => {
-      service.calls++;
-      return error ? Promise.reject(error) : Promise.resolve(request);
+  const passed = new PassedCalls(
+    "pod",
+    { list },
+    {
+      call: (_url, _method, request) => {
+        service.calls++;
+        return error ? Promise.reject(error) : Promise.resolve(request);
+      },
+      incarnation: () => service.connection,
+      keepOnly: () => {},
     },
-    incarnation: () => service.connection,
-    keepOnly: () => {},
-  });
+  );
   const { call, incarnation } = throughSidecar(
     async (_method, bytes) => {
       const context = { signal, metadata: {}, peer: "" };
@@ -62,12 +66,10 @@ Deno.test("a passed call keeps the status of its service, and tells it from no a
     metadata: { server: ["envoy"] },
   });
   const got = await assertRejects(podWith(busy).send, ConveyorError, "busy");
-  assertEquals([
-    got.code,
-    got.retryDelayMs,
-    got.metadata,
-    got instanceof UnansweredError,
-  ], [busy.code, 5, busy.metadata, false]);
+  assertEquals(
+    [got.code, got.retryDelayMs, got.metadata, got instanceof UnansweredError],
+    [busy.code, 5, busy.metadata, false],
+  );
   await assertUnsent(
     podWith(new UnansweredError("unsent", Code.Unavailable, "gone")).send,
   );
@@ -132,21 +134,24 @@ Deno.test("a reset with CANCEL is an ordinary failure, also of a passed call, an
   for (const [name, end, cause] of ends) {
     const direct = await errorAfter(end);
     const passed = await assertRejects(podWith(direct).send, ConveyorError);
-    assertEquals([direct.code, causeOf(direct), causeOf(passed)], [
-      Code.Unavailable,
-      cause,
-      cause,
-    ], name);
+    assertEquals(
+      [direct.code, causeOf(direct), causeOf(passed)],
+      [Code.Unavailable, cause, cause],
+      name,
+    );
   }
 });
 
 const status = (code: Code, more: object) => (call: ServerHttp2Stream) =>
-  call.respond({
-    ":status": 200,
-    "content-type": "application/grpc",
-    "grpc-status": `${code}`,
-    ...more,
-  }, { endStream: true });
+  call.respond(
+    {
+      ":status": 200,
+      "content-type": "application/grpc",
+      "grpc-status": `${code}`,
+      ...more,
+    },
+    { endStream: true },
+  );
 
 Deno.test("each answer of a proxy is an outage with an unknown outcome, also of a passed call", async () => {
   const ofService = await errorAfter(status(Code.NotFound, {}));

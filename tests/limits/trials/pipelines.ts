@@ -262,10 +262,13 @@ export const pipelineTrials: readonly Trial[] = [
     "pullPartitionsMax",
     "an address",
     (n) =>
-      pipeline([{
-        id: "pull",
-        source: { url: "http://127.0.0.1:1", partitions: n },
-      }, { id: "out", sink: "out" }], ["in -> out", "pull -> out"]),
+      pipeline(
+        [
+          { id: "pull", source: { url: "http://127.0.0.1:1", partitions: n } },
+          { id: "out", sink: "out" },
+        ],
+        ["in -> out", "pull -> out"],
+      ),
   ),
   cut("replicasMax", "the addresses of a name", async (n) => {
     const found = range(n).map((at) => ({
@@ -312,10 +315,11 @@ export const largePipelineTrials: readonly Trial[] = [
   ),
   cut("dedupeKeys", "a stage without max_keys", (n) => {
     const dedupe = { key: "json.id", within: "1m" };
-    const stages = [{ id: "in", source: "in" }, { id: "once", dedupe }, {
-      id: "out",
-      sink: "out",
-    }];
+    const stages = [
+      { id: "in", source: "in" },
+      { id: "once", dedupe },
+      { id: "out", sink: "out" },
+    ];
     const text = JSON.stringify({
       id: "p",
       stages,

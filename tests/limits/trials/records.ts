@@ -204,7 +204,7 @@ export const recordTrials: readonly Trial[] = [
     "a dead letter",
     (n) =>
       headOf({ errorMessage: letters(n) } as never, "id", 0).errorMessage ===
-        letters(n),
+      letters(n),
   ),
   cut(
     "functionLinesPerSecondMax",

@@ -53,10 +53,10 @@ export function cut(
 ): Trial {
   const check = async (value: number): Promise<void> => {
     const size = value - framing;
-    assertEquals([await isWhole(size), await isWhole(size + step)], [
-      true,
-      false,
-    ]);
+    assertEquals(
+      [await isWhole(size), await isWhole(size + step)],
+      [true, false],
+    );
   };
   return { limit, input, check };
 }

@@ -119,7 +119,7 @@ export async function runJob(
       reads: replayed === undefined ? config : undefined,
       // Another sink would silently lack the rest.
       endsWithOutput: !options.own && config.stages
-            .filter(({ stageType }) => stageType === StageType.Sink).length ===
+        .filter(({ stageType }) => stageType === StageType.Sink).length ===
           1,
       workers,
       instances,

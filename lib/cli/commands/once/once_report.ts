@@ -48,10 +48,12 @@ export function reportRun(
     if (columns?.length && outcome.copied.length <= 1) {
       note(columnsText(columns));
     }
-  } else {show({
+  } else {
+    show({
       forms: JSON.parse(JSON.stringify({ ...result, columns })),
       table: () => [],
-    });}
+    });
+  }
   const earlier = hasDirectory ? reasons.count - refused : 0;
   const lines = reasons.count === 0 ? [] : [
     lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +

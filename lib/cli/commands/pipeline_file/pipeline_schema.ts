@@ -163,11 +163,14 @@ function enumSchema(type: Enum): JsonSchema {
     (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`,
   );
   return {
-    anyOf: [{ enum: offeredNames(type) }, {
-      type: ["string", "integer"],
-      pattern: `^(${anyCase})$`,
-      minimum: 0,
-      maximum: Math.max(...Object.values(type.values)),
-    }],
+    anyOf: [
+      { enum: offeredNames(type) },
+      {
+        type: ["string", "integer"],
+        pattern: `^(${anyCase})$`,
+        minimum: 0,
+        maximum: Math.max(...Object.values(type.values)),
+      },
+    ],
   };
 }

@@ -14,15 +14,16 @@ export interface Finding {
   readonly message: string;
 }
 
-const finding = (verdict: Finding["verdict"]) =>
-(
-  check: string,
-  message: string,
-): Finding => ({
-  check,
-  verdict,
-  message,
-});
+const finding =
+  (verdict: Finding["verdict"]) =>
+  (
+    check: string,
+    message: string,
+  ): Finding => ({
+    check,
+    verdict,
+    message,
+  });
 export const ok = finding("ok");
 export const wrong = finding("wrong");
 export const unchecked = finding("unchecked");

@@ -116,14 +116,13 @@ async function tablesIn(
     const own = rows.map(columnOf), unknown = rows[own.indexOf(undefined)];
     // Without a primary key, the server marks the columns of the unique key that takes its place.
     const marked = rows.flatMap((it) => Number(it.isKey) ? it.name : []);
-    const key = Map.groupBy(indexes.get(id) ?? [], ({ index }) =>
-      index).values()
-      .map((parts) => parts.map(({ name }) => name))
-      .find((names) =>
-        names.length === marked.length && names.every((it) =>
-          marked.includes(it)
-        )
-      ) ?? [];
+    const key =
+      Map.groupBy(indexes.get(id) ?? [], ({ index }) => index).values()
+        .map((parts) => parts.map(({ name }) => name))
+        .find((names) =>
+          names.length === marked.length &&
+          names.every((it) => marked.includes(it))
+        ) ?? [];
     return {
       ...{ schema, name, key, rows: Number(count), bytes: Number(bytes) },
       columns: own.filter((it) => it !== undefined),

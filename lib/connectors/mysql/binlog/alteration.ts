@@ -97,9 +97,8 @@ function altered(words: Words, table: TableName, text: string): Alteration {
   const rewritten: TableName[] = [], columns: ColumnChange[] = [];
   const moves: [TableName, TableName][] = [];
   for (const clause of clausesOf(text)) {
-    const [kind, pattern] = Object.entries(clauses).find(([, it]) =>
-      it.test(clause)
-    ) ?? [];
+    const [kind, pattern] =
+      Object.entries(clauses).find(([, it]) => it.test(clause)) ?? [];
     const [, first = "", second = ""] = pattern?.exec(clause) ?? [];
     if (kind === "renameTable") moves.push([table, words.table(first)]);
     else if (kind === "drop") columns.push({ from: words.name(first) });

@@ -260,8 +260,8 @@ class MySqlMove extends TargetMove implements Move {
     const rows = await target.answer(target.sql`
       select target from conveyor.mirror_tables join pg_attribute on attrelid = to_regclass(target)
       where attname = ${name} and mirror in (${target.mirror}, ${
-      target.mirror + sealedSuffix
-    })`);
+        target.mirror + sealedSuffix
+      })`);
     return rows.map(({ target }) =>
       removal(`column ${target}.${name}`, [
         `ALTER TABLE ${target} DROP ${name}`,

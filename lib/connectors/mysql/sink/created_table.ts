@@ -73,13 +73,13 @@ export class CreatedTable implements TableStore<MySqlColumn> {
         const text = spelled(name, from), { usual, rule } = from;
         await connection.query(`update ${this.#table} set ${name} = ${text};
           alter table ${this.#table} modify ${
-          this.#definition(
-            column.name,
-            { type: textType },
-            keys[0]?.columns,
-            commentOf({ type: textType, usual, rule }),
-          )
-        }`);
+            this.#definition(
+              column.name,
+              { type: textType },
+              keys[0]?.columns,
+              commentOf({ type: textType, usual, rule }),
+            )
+          }`);
       }
       return await readCatalog(connection, options);
     });

@@ -57,8 +57,8 @@ export function* statementsOf(
           kept.map((each) => quoted("old", each.name))
         }
           from (select 1) as one left join ${name} as old on ${
-          isKey("old")
-        } ${tail}`;
+            isKey("old")
+          } ${tail}`;
       } else {
         const tuple = `(${values})`;
         if (tuples && tuples.length + tuple.length > mysqlStatementChars) {

@@ -208,8 +208,8 @@ export class Catalog {
     }));
     return this.#sql`
       select id::bigint::float8 as id from json_to_recordset(${
-      jsonParameter(this.#sql, known)
-    }::json) t (id oid, schema name, name name, altered float8, generated boolean, tree float8)
+        jsonParameter(this.#sql, known)
+      }::json) t (id oid, schema name, name name, altered float8, generated boolean, tree float8)
       where not exists(
         select from pg_class c join pg_namespace n on n.oid = relnamespace
         where c.oid = id and nspname = schema and relname = name and altered = (

@@ -55,8 +55,8 @@ export async function tableRules(
         from pg_attribute join pg_attrdef on adrelid = attrelid and adnum = attnum
         where attrelid = t.id and attgenerated <> '') as generated
     from json_to_recordset(${
-    jsonParameter(sql, due)
-  }::json) t (id oid, ruled float8, family oid[])
+      jsonParameter(sql, due)
+    }::json) t (id oid, ruled float8, family oid[])
     where not family && array(
       select relation from pg_locks where mode = 'AccessExclusiveLock' and relation is not null)`;
   const rows = await byIndex(sql, query).catch((error) => {

@@ -150,8 +150,8 @@ export async function catalogTables(
       has_any_column_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage')
         and not row_security_active(c.oid) as "isReadable"
     from json_to_recordset(${
-    jsonParameter(sql, published)
-  }::json) p (id oid, "sendsGenerated" boolean)
+      jsonParameter(sql, published)
+    }::json) p (id oid, "sendsGenerated" boolean)
     join pg_class c on c.oid = p.id join pg_namespace n on n.oid = relnamespace,
     lateral (
       with recursive tree(id, parent, depth, joined, "isDefault") as (
@@ -185,8 +185,8 @@ export async function catalogTables(
       select coalesce(json_object_agg(attname, fill), '{}') as fills from (
         select attname, case when count(*) = coalesce(cardinality(f.leaves), 1) and count(distinct text) = 1
           and length(min(text)) <= ${
-    sql.unsafe(`${postgresFillCharsMax}`)
-  } then min(text) end as fill
+            sql.unsafe(`${postgresFillCharsMax}`)
+          } then min(text) end as fill
         from pg_attribute, array_to_string(attmissingval, '') text
         where attrelid = any(coalesce(f.leaves, f.ids)) and atthasmissing and not attisdropped group by attname
       ) missing

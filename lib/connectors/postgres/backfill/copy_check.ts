@@ -23,8 +23,8 @@ export async function checkCopy(
     select current_setting('server_version_num')::int as version, pg_is_in_recovery() as "isStandby",
       exists(
         select from pg_publication where pubname = ${
-    textParameter(sql, options.publication ?? "")
-  }
+          textParameter(sql, options.publication ?? "")
+        }
           and not (pubinsert and pubupdate and pubdelete and pubtruncate)
       ) as "omitsChanges"`)[0]!;
   if (server.version < 140_000 || server.isStandby) {
@@ -44,8 +44,8 @@ export async function checkCopy(
     (await sql<{ id: number }[]>`
       select to_regclass(name)::oid::bigint::float8 as id
       from json_array_elements_text(${
-      textParameter(sql, JSON.stringify(names))
-    }::json) name`)
+        textParameter(sql, JSON.stringify(names))
+      }::json) name`)
       .map(({ id }) => ({ id, sendsGenerated }));
   const published = await named(names);
   const warnings: string[] = [];

@@ -159,7 +159,7 @@ export class PostgresSourceInspector implements SourceInspector {
       // After a migration, the request may lack a column.
       if (
         JSON.stringify([key, columns]) !==
-          JSON.stringify([table.key, table.columns])
+        JSON.stringify([table.key, table.columns])
       ) return undefined;
       return await rowDigests(this.#sql, {
         from: rowsOf(known),

@@ -55,8 +55,8 @@ export async function backlogAt(
   const [writer] = await sql`
     select id::text from pg_snapshot_xip(pg_current_snapshot()) id
     where id = any(${
-    textParameter(sql, `{${writers}}`)
-  }::xid8[]) and not exists(
+      textParameter(sql, `{${writers}}`)
+    }::xid8[]) and not exists(
       select from pg_stat_activity where backend_xid = id::xid and state like 'idle%')`;
   return writer &&
     { waitsFor: `the end of transaction ${writer.id}`, progress: writer.id };

@@ -106,7 +106,7 @@ function placesIn(
   const hasSameKey = key.length === known.key.length &&
     key.every((column, k) =>
       known.columns.find(({ name }) => name === known.key[k])?.number ===
-        numbers?.[columns.indexOf(column)]
+      numbers?.[columns.indexOf(column)]
     );
   return hasSameKey ? places : undefined;
 }

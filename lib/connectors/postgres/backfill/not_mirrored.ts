@@ -16,8 +16,8 @@ export async function notMirrored(
   const kinds = await sql<{ kind: string; count: number; names: string[] }[]>`
     with sent as (
       select * from json_to_recordset(${
-    textParameter(sql, JSON.stringify(sent))
-  }::json) s (id oid, filter text, names text[])
+        textParameter(sql, JSON.stringify(sent))
+      }::json) s (id oid, filter text, names text[])
     ), spaces as (
       select oid from pg_namespace
       where nspname !~ '^pg_' and nspname not in ('information_schema', 'conveyor')

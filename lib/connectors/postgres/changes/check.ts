@@ -71,8 +71,8 @@ export async function checkSource(
       : [],
     inspection.getsFailover && server.absentStandbys.length > 0 &&
     `The source gets no changes until a standby reads slot ${
-        server.absentStandbys.map(quote).join(", ")
-      }. ` +
+      server.absentStandbys.map(quote).join(", ")
+    }. ` +
       "Start that standby, or remove its slot from synchronized_standby_slots",
     server.hasStandby && failoverWarning(name, inspection, server),
     /\*|\bconveyor\b/i.test(server.synchronousNames) &&
@@ -144,8 +144,8 @@ export function mirroredTables(
           and not tgisinternal
       ) as triggers
       from json_array_elements_text(${
-      jsonParameter(sql, plan.tables ?? [])
-    }::json) published
+        jsonParameter(sql, plan.tables ?? [])
+      }::json) published
       join pg_class c on c.oid = to_regclass(published)
       join pg_namespace n on n.oid = relnamespace order by 1, 2`;
     return {

@@ -47,8 +47,8 @@ export async function publishNewTables(
     if (tables.length === 0) return;
     await sql.unsafe(`${lockTimeoutSql};
       alter publication ${identifier(name)} add table only ${
-      tables.join(", only ")
-    }`);
+        tables.join(", only ")
+      }`);
   });
 }
 
@@ -61,8 +61,8 @@ async function notKept(
     select exists(
         select from pg_replication_slots
         where slot_name = ${
-    textParameter(sql, slot)
-  } and confirmed_flush_lsn is not null
+          textParameter(sql, slot)
+        } and confirmed_flush_lsn is not null
       ) as "hasSlot",
       to_json(array(
         select pid from pg_stat_activity where backend_xid is not null

@@ -49,8 +49,8 @@ async function copyBytes(sql: Sql, cursor?: string): Promise<number> {
   const [row] = await sql`
     with recursive jobs as (
       select * from json_to_recordset(${
-    textParameter(sql, JSON.stringify(jobs))
-  }::json) j (id oid, copied float8)
+        textParameter(sql, JSON.stringify(jobs))
+      }::json) j (id oid, copied float8)
     ), tree (job, copied, id) as (
       select id, copied, id from jobs
       union all select job, copied, inhrelid from tree

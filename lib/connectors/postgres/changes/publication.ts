@@ -78,8 +78,8 @@ export function publicationNamed(
   return sql<Publication[]>`
     select p.oid::bigint::float8 as id,
       obj_description(p.oid, 'pg_publication') is not distinct from ${
-    textParameter(sql, ownMark)
-  } as "isOwn",
+        textParameter(sql, ownMark)
+      } as "isOwn",
       to_json(array(
         select prrelid::regclass::text from pg_publication_rel where prpubid = p.oid
       )) as tables,
@@ -114,8 +114,8 @@ export async function planPublication(
       select c.oid::bigint::float8 as id, nspname as schema, relname as name
       from pg_class c join pg_namespace n on n.oid = relnamespace
       where ${
-      textParameter(sql, `${patterns.length}`)
-    } <> '0' and relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
+        textParameter(sql, `${patterns.length}`)
+      } <> '0' and relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
         and nspname not in ('pg_catalog', 'information_schema', 'conveyor')
         and not exists(
           select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e'
@@ -282,8 +282,8 @@ function statementsFor(
     return [
       `create ${target} ${tables.size > 0 ? `for table ${only(tables)}` : ""}
         with (publish_via_partition_root${
-        sendsGenerated ? `, ${generated}` : ""
-      })`,
+          sendsGenerated ? `, ${generated}` : ""
+        })`,
       `comment on ${target} is '${ownMark}'`,
     ];
   }

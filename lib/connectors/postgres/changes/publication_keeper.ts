@@ -184,8 +184,8 @@ export class PublicationKeeper {
   ): Promise<void> {
     const existing = await sql<{ name: string }[]>`
       select name from json_array_elements_text(${
-      JSON.stringify(left)
-    }::text::json) name where to_regclass(name) is not null`;
+        JSON.stringify(left)
+      }::text::json) name where to_regclass(name) is not null`;
     if (existing.length > 0) {
       await this.#gap(
         `Tables left the publication: changes of ${

@@ -176,8 +176,7 @@ export async function dropLostSlot(
   stage: StageName,
 ): Promise<void> {
   const name = slotOf(options, stage);
-  await withDatabase(options, (sql) =>
-    sql`
+  await withDatabase(options, (sql) => sql`
     select pg_drop_replication_slot(slot_name) from pg_replication_slots
     where slot_name = ${textParameter(sql, name)} and wal_status = 'lost'`);
 }
@@ -221,8 +220,8 @@ export function removeSlot(
     const [found] = await sql`
       select from pg_replication_slots
       where slot_name = ${
-      textParameter(sql, slot)
-    } and database = current_database() and plugin = 'pgoutput'`;
+        textParameter(sql, slot)
+      } and database = current_database() and plugin = 'pgoutput'`;
     // A slot cannot have a mark. But a source creates its publication only if there is no slot yet.
     const isMarked = (await publicationNamed(sql, slot))[0]?.isOwn;
     if (found && options.slot !== undefined && !isMarked) {

@@ -57,8 +57,8 @@ export async function claimSlot(
     where has_database_privilege(current_database(), 'create')
       and current_setting('transaction_read_only') = 'off'
       and not exists(select from pg_publication where pubname = ${
-    holderOf(slot)
-  })`;
+        holderOf(slot)
+      })`;
   // An event trigger can forbid the statements. The source then reads without a claim.
   if (claim) await sql.unsafe(claim.statements).catch(() => {});
   await refuseOtherOwner(sql, slot, pipelineId);

@@ -52,8 +52,8 @@ export async function describeTables(
   const query = sql<Row[]>`
     with recursive tree(root, id) as (
       select id::oid, id::oid from json_array_elements_text(${
-    jsonParameter(sql, ids)
-  }::json) id
+        jsonParameter(sql, ids)
+      }::json) id
       union select root, inhrelid from tree join pg_inherits on inhparent = id
     )
     select root::bigint::float8, id::bigint::float8, id::regclass::text as name,

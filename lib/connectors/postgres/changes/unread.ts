@@ -29,8 +29,8 @@ export function unreadChanges(
     const [copy] = found.active
       ? await sql`select slot_name::text as name from pg_copy_logical_replication_slot(
           ${
-        text(slot)
-      }::name, ('conveyor_peek_' || pg_backend_pid())::name, true)`
+            text(slot)
+          }::name, ('conveyor_peek_' || pg_backend_pid())::name, true)`
       : [];
     const publication = identifier(options.publication ?? slot);
     // The first byte of a message is its kind. The last LSN of a transaction is the end of its commit.
@@ -44,11 +44,11 @@ export function unreadChanges(
       ), later as (
         select count(*) filter (where is_change) as changes,
           count(*) filter (where is_change and lsn < ${
-      text(change)
-    }::numeric) as earlier,
+            text(change)
+          }::numeric) as earlier,
           count(*) filter (where is_change and lsn = ${
-      text(change)
-    }::numeric) as equal
+            text(change)
+          }::numeric) as equal
         from messages group by xid having max(lsn) > ${text(commit)}::numeric
       )
       select (select count(*) from messages)::float8 as messages,

@@ -70,34 +70,34 @@ const catalogSql = `
       and not exists(select from pg_depend where classid = 'pg_proc'::regclass and objid = p.oid and deptype = 'e')
     ) as "isOpen",
   ${
-  rows(`select rolname as name, pg_has_role(oid, 'usage') as "isUsable",
+    rows(`select rolname as name, pg_has_role(oid, 'usage') as "isUsable",
     rolsuper as "isSuperuser", rolcanlogin as "canLogin", rolinherit as inherits,
     has_database_privilege(oid, current_database(), 'connect') as "mayConnect",
     rolbypassrls as "bypassesRls", coalesce(rolconfig, '{}') as settings, array(
       select it from unnest('{USAGE,CREATE}'::text[]) it
       where has_schema_privilege(oid, to_regnamespace('public'), it)) as rights
     from pg_roles order by 1`)
-} as roles, ${
-  rows(`select pg_get_userbyid(roleid) as role, rolname as member, inherits
+  } as roles, ${
+    rows(`select pg_get_userbyid(roleid) as role, rolname as member, inherits
     from pg_auth_members m join pg_roles on pg_roles.oid = member,
       coalesce((to_jsonb(m) -> 'inherit_option')::boolean, rolinherit) as inherits
     where inherits or to_jsonb(m) -> 'set_option' is distinct from 'false' order by 2, 1`)
-} as memberships, ${
-  rows(
-    `select coalesce(extname, name) as name, coalesce(extversion, default_version) as version,
+  } as memberships, ${
+    rows(
+      `select coalesce(extname, name) as name, coalesce(extversion, default_version) as version,
     pg_get_userbyid(extowner) as owner, (select nspname from pg_namespace where oid = extnamespace) as schema
     from pg_extension full join pg_available_extensions on name = extname`,
-  )
-} as extensions, ${
-  rows(
-    `select nspname as schema, relname as name from pg_class c join pg_namespace n on n.oid = relnamespace
+    )
+  } as extensions, ${
+    rows(
+      `select nspname as schema, relname as name from pg_class c join pg_namespace n on n.oid = relnamespace
     where relkind in ('r', 'p') and nspname !~ '^(pg_|(information_schema|conveyor)$)'
       and not (has_schema_privilege(n.oid, 'usage')
         and has_table_privilege(coalesce(pg_partition_root(c.oid), c.oid), 'select'))
       and not exists(select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')
     order by 1, 2`,
-  )
-} as unreadable
+    )
+  } as unreadable
   from pg_database d where datname = current_database()`;
 
 export async function readCatalog(sql: Sql): Promise<Catalog> {

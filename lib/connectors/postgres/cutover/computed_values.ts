@@ -27,8 +27,8 @@ const trialsSql = `
   )
   select 'index ' || indexrelid::regclass as object, 'reindex index ' || indexrelid::regclass as script
   from pg_index where indrelid in (table leaves) and ${
-  callsOwnSql("concat(indexprs, indpred)")
-}
+    callsOwnSql("concat(indexprs, indpred)")
+  }
   union all select format('column %s.%I', attrelid::regclass, attname), format(
     'update only %1$s set %5$s where %2$I::text is distinct from (%3$s)::%4$s::text',
     attrelid::regclass, attname, pg_get_expr(adbin, adrelid), format_type(atttypid, atttypmod), (
@@ -37,8 +37,8 @@ const trialsSql = `
     ))
   from pg_attribute join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
   where attrelid in (table leaves) and attgenerated = 's' and ${
-  callsOwnSql("adbin::text")
-}`;
+    callsOwnSql("adbin::text")
+  }`;
 
 /** Computes these values of the mirror's tables again, with the settings of the transaction. */
 export async function computeAgain(

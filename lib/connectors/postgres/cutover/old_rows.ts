@@ -34,10 +34,11 @@ export async function oldRows(
     for (const { keeps } of steps) taken.add(keeps[0]!.split(".")[1]!);
     const kept = `conveyor.${keptName(`${table.name}_old`, taken)}`;
     steps.push(
-      removal(key, [
-        `CREATE TABLE ${kept} AS SELECT * ${rows}`,
-        `DELETE ${rows}`,
-      ], [kept]),
+      removal(
+        key,
+        [`CREATE TABLE ${kept} AS SELECT * ${rows}`, `DELETE ${rows}`],
+        [kept],
+      ),
     );
   }
   return { steps, obstacles };

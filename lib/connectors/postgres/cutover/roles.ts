@@ -90,11 +90,13 @@ export function compareRoles(
     if (!names.has(member) || isMember(target, each)) continue;
     const isGone = !names.has(role) && !target.roles.has(role);
     if (isGone || isLeftOut(leaveOut, `role ${role}`)) lost.push(object);
-    else {require(
+    else {
+      require(
         object,
         "The target lacks this membership",
         grant(each, target),
-      );}
+      );
+    }
   }
   const hasPolicies = wanted.some(({ kind }) => kind === "ROW SECURITY");
   for (const role of own) {

@@ -47,8 +47,8 @@ const isSeen = (schema: string, name: string) => `
 export const ownRelations = `
   pg_class c join pg_namespace n on n.oid = relnamespace
   where nspname !~ '^(pg_|(information_schema|conveyor)$)' and ${
-  isSeen("nspname", "relname")
-} and not exists(
+    isSeen("nspname", "relname")
+  } and not exists(
     select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
 const sqlName = "format('%I.%I', nspname, relname)";
 
@@ -129,16 +129,16 @@ export class SourceSide {
       select format('table %I.%I', schemaname, relname) as name,
         (n_tup_ins + n_tup_upd + n_tup_del)::text as count
       from pg_stat_user_tables where schemaname !~ '^(pg_|conveyor$)' and ${
-      isSeen("schemaname", "relname")
-    }
+        isSeen("schemaname", "relname")
+      }
       union all
       select 'large objects', (n_tup_ins + n_tup_upd + n_tup_del)::text
       from pg_stat_sys_tables where relname = 'pg_largeobject'
       union all
       select format('sequence %I.%I', schemaname, sequencename), coalesce(last_value::text, '')
       from pg_sequences where schemaname !~ '^(pg_|conveyor$)' and ${
-      isSeen("schemaname", "sequencename")
-    }`);
+        isSeen("schemaname", "sequencename")
+      }`);
     // A reader of a mirror writes markers, and autovacuum has no user.
     const writers = await sql`
       select format('an open transaction of %s (PID %s)', usename, pid) as text from pg_stat_activity
@@ -174,8 +174,8 @@ export class SourceSide {
       select coalesce((select sum(pg_table_size(relid)) from pg_partition_tree(name::regclass)),
         pg_table_size(name::regclass))::float8 as bytes
       from json_array_elements_text(${
-      JSON.stringify(names)
-    }::text::json) with ordinality as given (name, n) order by n`;
+        JSON.stringify(names)
+      }::text::json) with ordinality as given (name, n) order by n`;
     return rows.map(({ bytes }) => bytes);
   }
 

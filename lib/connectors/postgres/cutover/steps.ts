@@ -69,8 +69,8 @@ export async function runStep(
   for (const { name, columns } of alters) {
     const now = await sql`
       select attname from pg_attribute where attrelid = to_regclass(${
-      textParameter(sql, name)
-    }) and attnum > 0 and not attisdropped`;
+        textParameter(sql, name)
+      }) and attnum > 0 and not attisdropped`;
     const names = new Set(columns!.map((column) => plainName(column.name)));
     if (now.length === names.size && now.every((it) => names.has(it.attname))) {
       continue;

@@ -184,8 +184,8 @@ export abstract class TargetMove {
       from conveyor.mirror_tables, to_regclass(target) id_of,
         lateral (select array(select id_of::oid union select relid from pg_partition_tree(id_of)) as family) f
       where id_of is not null and mirror in (${
-      target.ownNames.map(literal)
-    })`));
+        target.ownNames.map(literal)
+      })`));
     return row!.tables;
   }
 }

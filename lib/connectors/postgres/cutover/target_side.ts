@@ -232,8 +232,8 @@ export class TargetSide {
     const [row] = await this.sql`
       select snapshot, is_final from conveyor.cutovers where mirror = ${mirror}
         and exists(select from conveyor.mirror_tables where mirror = ${
-      mirror + sealedSuffix
-    })`;
+          mirror + sealedSuffix
+        })`;
     return row && { snapshot: JSON.parse(row.snapshot), isFinal: row.is_final };
   }
 

@@ -45,8 +45,8 @@ export class WriteGuard {
           select md5(string_agg(concat_ws(' ', g.oid, g.xmin, f.xmin), ',' order by g.oid))
           from pg_trigger g join pg_proc f on f.oid = tgfoid
           where not ${isSubscribed} and tgrelid = m.oid and tgenabled = 'A' and tgfoid = to_regprocedure(${
-      literal(`${this.#name}()`)
-    })
+            literal(`${this.#name}()`)
+          })
           having count(*) = ${Object.keys(events).length}
         ), '') as triggers
       from conveyor.mirror_tables join pg_class t on t.oid = to_regclass(target), lateral (
@@ -69,8 +69,8 @@ export class WriteGuard {
         const trigger = `${guardTrigger}${event}`;
         return `drop trigger if exists ${trigger} on ${table};
           create trigger ${trigger} after ${event} on ${table} ${
-          rows && `referencing ${rows} table as written`
-        }
+            rows && `referencing ${rows} table as written`
+          }
             for each statement execute function ${name}();
           alter table ${table} enable always trigger ${trigger}`;
       }).join(";");
@@ -87,8 +87,8 @@ export class WriteGuard {
         relation oid, pid int, is_own boolean, statements bigint, rows bigint, primary key (relation, pid, is_own));
       create or replace function ${name}() returns trigger language plpgsql
         security definer set search_path = pg_catalog, pg_temp as ${
-        literal(body)
-      }`,
+          literal(body)
+        }`,
       ...bare.map(({ sqlName }) => triggersOf(sqlName)),
     ], cutoverLockTimeoutMs);
   }
@@ -108,8 +108,8 @@ export class WriteGuard {
         coalesce(json_object_agg(name, to_jsonb(t) - 'name'), '{}') as tables
       from (
         select name, json_object_agg(oid, triggers) as triggers, bool_or(oid = any(${
-      literal(locks!.held)
-    }::oid[])) as "isHeld",
+          literal(locks!.held)
+        }::oid[])) as "isHeld",
           md5(string_agg(concat_ws(' ', oid, relfilenode, (
             select sum(statements) from ${noted} n where relation = m.oid and not is_own
           )), ',' order by oid)) as writes
@@ -138,8 +138,8 @@ export class WriteGuard {
         select string_agg(format('drop trigger %I on %s.%I', tgname, relnamespace::regnamespace, relname), ';') as script
         from pg_trigger join pg_class c on c.oid = tgrelid
         where tgfoid = to_regprocedure(${
-        literal(`${name}()`)
-      }) and pg_has_role(relowner, 'usage') group by c.oid`);
+          literal(`${name}()`)
+        }) and pg_has_role(relowner, 'usage') group by c.oid`);
       await target.runEach(
         [...tables.map(({ script }) => script), rest],
         postgresLockTimeoutMs,

@@ -135,8 +135,8 @@ export class Alteration {
     const parents = await this.#leaveParents(table);
     const partitions = await this.sql<TableName[]>`
       select nspname as schema, relname as name from pg_partition_tree(to_regclass(${
-      sqlNameOf(table)
-    }))
+        sqlNameOf(table)
+      }))
       join pg_class c on c.oid = relid join pg_namespace n on n.oid = relnamespace
       where level > 0 and nspname <> 'conveyor'`;
     const renamed: TableName[] = [];

@@ -15,8 +15,8 @@ export async function requireSameFitting(
     select fitting from conveyor.mirror_tables left join conveyor.table_states using (id),
       coalesce(state->>'fitting', '') fitting
     where mirror = ${textParameter(sql, mirror)} and fitting <> ${
-    textParameter(sql, now)
-  } limit 1`;
+      textParameter(sql, now)
+    } limit 1`;
   if (!other) return;
   throw mirrorStop(
     `The mirror has copied its tables with the options {${other.fitting}}, so it cannot go on with {${now}}. ` +

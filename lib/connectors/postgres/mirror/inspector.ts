@@ -197,8 +197,8 @@ async function compare(
       lateral (select ${keys}) k,
       lateral (
         select xmin, * from ${alone(target)} t where ${
-    sameKey(target, keyIndex, "t", "k")
-  } offset 0
+          sameKey(target, keyIndex, "t", "k")
+        } offset 0
       ) t`;
   const [, found] = await sql.batch([
     sql.unsafe(settingsSql, [textParameter(sql, "pg_catalog")]),

@@ -337,8 +337,8 @@ export async function claimOf(
 ): Promise<Claim | undefined> {
   const [claim] = await sql<Claim[]>`
     select * from conveyor.mirror_tables where target = ${
-    textParameter(sql, target)
-  }`;
+      textParameter(sql, target)
+    }`;
   return claim;
 }
 
@@ -373,8 +373,8 @@ export function claimUpdate(
 export function twinsUpdate({ id, mirror, source }: Claim): string {
   return `update conveyor.mirror_tables set lost_changes = true
     where mirror = ${literal(mirror)} and source = ${
-    literal(source)
-  } and id <> ${id}`;
+      literal(source)
+    } and id <> ${id}`;
 }
 
 export function oldKeysOf({ id }: Claim): string {

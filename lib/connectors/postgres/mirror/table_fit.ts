@@ -209,8 +209,8 @@ function taking(
   return [
     `with claim as (${claiming} returning id)
       insert into conveyor.table_states select id, ${
-      literal(JSON.stringify({ ...state, fitting: fittingText(options) }))
-    } from claim
+        literal(JSON.stringify({ ...state, fitting: fittingText(options) }))
+      } from claim
       on conflict (id) do update set state = excluded.state`,
     ...schemaCreation(destination),
     ...table ? [] : [tableCreation(sqlName, source, serials)],

@@ -82,8 +82,8 @@ export async function saveState(
 ): Promise<void> {
   await sql`
     insert into conveyor.table_states values (${id}, ${
-    JSON.stringify(state)
-  }::text::jsonb)
+      JSON.stringify(state)
+    }::text::jsonb)
     on conflict (id) do update set state = excluded.state`;
 }
 

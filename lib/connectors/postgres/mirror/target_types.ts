@@ -124,8 +124,8 @@ async function readTypes(
           array(select format_type(rngsubtype, null) from pg_range where rngtypid = t.oid)
         ) as parts
       from json_array_elements(${
-      textParameter(sql, names)
-    }::json) with ordinality wanted(type, place)
+        textParameter(sql, names)
+      }::json) with ordinality wanted(type, place)
       left join pg_namespace n on nspname = type->>0
       left join pg_type t on typnamespace = n.oid and typname = type->>1,
       lateral (

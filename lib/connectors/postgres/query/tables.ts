@@ -7,8 +7,9 @@ export interface PostgresTable extends ListedTable {
   readonly canLock: boolean;
 }
 
-const namesOf = (ids: string): string =>
-  `array(select json_build_object('schema', nspname, 'name', relname)
+const namesOf = (
+  ids: string,
+): string => `array(select json_build_object('schema', nspname, 'name', relname)
     from pg_class as o join pg_namespace as n on n.oid = relnamespace where o.oid = any(array(${ids})))`;
 
 const columnCount = (id: string): string =>
@@ -44,11 +45,11 @@ export const tablesSql = `with recursive lineage (child, parent) as (
     'parents', ${namesOf("select unnest(ids)")},
     'addsColumns', exists (
       select from pg_inherits where inhrelid = c.oid and ${
-  columnCount("inhparent")
-} < ${columnCount("c.oid")}),
+        columnCount("inhparent")
+      } < ${columnCount("c.oid")}),
     'refersTo', ${
-  namesOf("select confrelid from pg_constraint where conrelid = c.oid")
-},
+      namesOf("select confrelid from pg_constraint where conrelid = c.oid")
+    },
     'key', array(
       select attname from pg_constraint, unnest(conkey) with ordinality as part (number, place), pg_attribute
       where conrelid = c.oid and contype = 'p' and attrelid = c.oid and attnum = number

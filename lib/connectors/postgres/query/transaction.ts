@@ -32,8 +32,8 @@ const settings = {
 export const setUp = `select pg_backend_pid(), current_database(),
     has_function_privilege('pg_control_system()', 'execute'), count(set_config(name, value, true))
   from (values ${
-  Object.entries(settings).map(([name, value]) => `('${name}', ${value})`)
-}) as s (name, value)
+    Object.entries(settings).map(([name, value]) => `('${name}', ${value})`)
+  }) as s (name, value)
   where current_setting(name, true) is not null`;
 
 const decoder = new TextDecoder();

@@ -178,11 +178,10 @@ async function load(
     key: string,
     others: string,
     keys: readonly string[],
-  ) =>
-    `to_json(array(select json_build_array(${key}, ${others}) from ${table}
+  ) => `to_json(array(select json_build_array(${key}, ${others}) from ${table}
       where ${key} = any(array(select jsonb_array_elements_text(${
-      jsonOf(keys)
-    })))))`;
+        jsonOf(keys)
+      })))))`;
   const ofPages = listOf(tables.ledger, "page", "entries, last_end", pages);
   const ofRows = listOf(
     tables.totals,

@@ -162,7 +162,7 @@ function timestampText(
   // `to_char` would drop the era, and has no text for infinity.
   return `case when ${time} >= '0001-01-01' and isfinite(${value})
     then to_char(${time}, 'YYYY-MM-DD"${separator}"HH24:MI') || ${
-    hasSeconds ? seconds : `coalesce(nullif(${seconds}, ':00'), '')`
-  } || '${zone}'
+      hasSeconds ? seconds : `coalesce(nullif(${seconds}, ':00'), '')`
+    } || '${zone}'
     else ${value}::text end`;
 }

@@ -110,9 +110,9 @@ async function makeChange(
     const newTypes = new Map(
       widened.map((it) => [it.name, nameOfType(it.type)]),
     );
-    const stored = catalog?.columns.map(({ name, type }) =>
-      newTypes.get(name) ?? type
-    ) ?? [];
+    const stored =
+      catalog?.columns.map(({ name, type }) => newTypes.get(name) ?? type) ??
+        [];
     const change = withinRow(
       { ...wanted, widened },
       stored,

@@ -31,9 +31,12 @@ async function provide(
   const missing = await missingTypes(sql, types, "hold");
   if (!missing?.length) return missing !== undefined;
   // Even with IF NOT EXISTS, the server asks for the right to create a schema.
-  const steps = missing.map((type) =>
-    `if to_regnamespace(${literal(identifier(type.schema))}) is null then
-      create schema ${identifier(type.schema)}; end if; ${typeCreation(type)};`
+  const steps = missing.map((
+    type,
+  ) => `if to_regnamespace(${literal(identifier(type.schema))}) is null then
+      create schema ${identifier(type.schema)}; end if; ${
+        typeCreation(type)
+      };`
   );
   return await sql.unsafe(`do ${literal(`begin ${steps.join(" ")} end`)}`)
     .simple().then(

@@ -182,12 +182,12 @@ function dropStatement(
   const id = `${literal(table)}::regclass`;
   return block(`if exists (
       select from pg_constraint where conrelid = ${id} and conname = ${
-    literal(name)
-  } and contype in ('p', 'u'))
+        literal(name)
+      } and contype in ('p', 'u'))
     then ${constraint};
     else execute (select format('drop index %s.%I', relnamespace::regnamespace, ${
-    literal(name)
-  }) from pg_class where oid = ${id});
+      literal(name)
+    }) from pg_class where oid = ${id});
     end if`);
 }
 
@@ -225,12 +225,12 @@ function usersSql(table: string, column: string): string {
   const id = `${literal(table)}::regclass`;
   return `select from pg_depend join pg_attribute on attrelid = refobjid and attnum = refobjsubid
     where refclassid = 'pg_class'::regclass and refobjid = ${id} and attname = ${
-    literal(column)
-  }
+      literal(column)
+    }
     union all select from pg_trigger join pg_proc p on p.oid = tgfoid
     where tgrelid = ${id} and not tgisinternal and strpos(lower(prosrc), lower(${
-    literal(column)
-  })) > 0`;
+      literal(column)
+    })) > 0`;
 }
 
 function refusalIf(query: string, reason: string): string {

@@ -111,8 +111,8 @@ function moveSql({ sequence, id }: Move): string {
     : "true";
   return `select ${isDenied} as denied
     from (select id, ${
-    nextSql(sequence)
-  } as next from (select (${id})::numeric as id) given where id is not null offset 0) state
+      nextSql(sequence)
+    } as next from (select (${id})::numeric as id) given where id is not null offset 0) state
     where (id - next) * ${step} >= 0`;
 }
 

@@ -37,8 +37,8 @@ export function aroundViews(
         join pg_rewrite r on classid = 'pg_rewrite'::regclass and r.oid = objid
         join pg_attribute on (attrelid, attnum) = (refobjid, refobjsubid)
       where refobjid = ${literal(table)}::regclass and attname = ${
-    literal(column)
-  }
+        literal(column)
+      }
       union
       select ev_class, path || ev_class from users join pg_depend on refobjid = id
         join pg_rewrite r on classid = 'pg_rewrite'::regclass and r.oid = objid

@@ -157,9 +157,10 @@ export class Pool<Connection extends Pooled> {
       );
     try {
       const running = signal ? abortable(run(), signal) : run();
-      const done = await (pulse && entry.connection.pulse
-        ? entry.connection.pulse.inTime(leftMs, running, pulse)
-        : inTime(leftMs, running));
+      const done =
+        await (pulse && entry.connection.pulse
+          ? entry.connection.pulse.inTime(leftMs, running, pulse)
+          : inTime(leftMs, running));
       if (!done) {
         throw late();
       }

@@ -406,10 +406,11 @@ export class FileRecords implements PartOutput {
     }${fault}`;
     // A wrong option makes every line unreadable, so only the 1st, 10th, 100th, … is logged.
     if (Number.isInteger(Math.log10(++this.#faults))) {
-      this.#stage.log.warn("Input is unreadable", {
-        error,
-        count: this.#faults,
-      }, { kind: "unreadable" });
+      this.#stage.log.warn(
+        "Input is unreadable",
+        { error, count: this.#faults },
+        { kind: "unreadable" },
+      );
     }
     return sharedFields({
       recordType: unreadableType,

@@ -94,11 +94,11 @@ export class FolderRewrite {
     }
     // A merge takes only files that are as the sink has written them.
     await merger?.flush();
-    this.#stage.log.info("Rewriting Parquet files", {
-      files: narrow.length,
-      bytes,
-      columns: [...columns].join(", "),
-    }, { kind: "new_columns" });
+    this.#stage.log.info(
+      "Rewriting Parquet files",
+      { files: narrow.length, bytes, columns: [...columns].join(", ") },
+      { kind: "new_columns" },
+    );
     return await this.#rewrite(narrow, [...columns], signal);
   }
 

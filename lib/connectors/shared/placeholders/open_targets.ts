@@ -49,9 +49,10 @@ export class OpenTargets {
     target.calls++;
     let isBroken = true;
     try {
-      const writer = await (pulse
-        ? pulse.inTime(waitMs, target.writer)
-        : inTime(waitMs, target.writer));
+      const writer =
+        await (pulse
+          ? pulse.inTime(waitMs, target.writer)
+          : inTime(waitMs, target.writer));
       isBroken = false;
       if (writer) {
         return await work(writer);

@@ -63,10 +63,11 @@ function partsOf(
   letters: LetterCase = "lower",
 ): RegExp[] | undefined {
   const isFolded = letters === "lower";
-  const pattern = isFolded
-    ? given
-    : given.replace(backticked, (all, name) =>
-      name ? `"${name.replaceAll("``", "`").replaceAll('"', '""')}"` : all);
+  const pattern = isFolded ? given : given.replace(
+    backticked,
+    (all, name) =>
+      name ? `"${name.replaceAll("``", "`").replaceAll('"', '""')}"` : all,
+  );
   const parts = [""];
   let length = 0;
   for (const [all, quoted, plain, sign] of pattern.matchAll(piece)) {

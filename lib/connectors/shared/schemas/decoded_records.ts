@@ -76,10 +76,12 @@ export class DecodedRecords {
   ): AsyncGenerator<SourceEvent> {
     for await (const event of events) {
       if (event.kind !== "records" || event.batch.count === 0) yield event;
-      else {yield* this.#split(
+      else {
+        yield* this.#split(
           { ...event, batch: asRecords(event.batch) },
           signal,
-        );}
+        );
+      }
     }
   }
 
@@ -213,9 +215,11 @@ export class DecodedRecords {
   #unreadable(error: string): Uint8Array {
     // A wrong option makes every message unreadable, so only the 1st, 10th, 100th, … is logged.
     if (Number.isInteger(Math.log10(++this.#faults))) {
-      this.#log.warn("Input is unreadable", { error, count: this.#faults }, {
-        kind: "unreadable",
-      });
+      this.#log.warn(
+        "Input is unreadable",
+        { error, count: this.#faults },
+        { kind: "unreadable" },
+      );
     }
     return sharedFields({ recordType: unreadableType, metadata: { error } });
   }

@@ -111,9 +111,11 @@ export function reportChange(
   }
   if (added.length > 0) {
     const columns = added.map(({ name }) => name).join(", ");
-    log.info(key ? "Table created" : "Columns added", { table, columns }, {
-      kind: "new_columns",
-    });
+    log.info(
+      key ? "Table created" : "Columns added",
+      { table, columns },
+      { kind: "new_columns" },
+    );
   }
   for (const { name: column, field } of added) {
     if (column !== field) {

@@ -15,10 +15,12 @@ export type Value = string | bigint | number | Uint8Array | null;
 
 export const versionColumn = "_conveyor_version";
 
-const booleans = new Map([["t", "1"], ["true", "1"], ["f", "0"], [
-  "false",
-  "0",
-]]);
+const booleans = new Map([
+  ["t", "1"],
+  ["true", "1"],
+  ["f", "0"],
+  ["false", "0"],
+]);
 
 /** A REAL would forget the zeros of `1.50`, which belong to the text of a key without a scale. */
 export function typeOf(

@@ -123,10 +123,10 @@ function candidatesFor(
     ];
   }
   if (/^jsonb?$/i.test(declared)) {
-    return [[
-      "jsonb",
-      `${isText} and json_valid(v) and not instr(v, '\\u0000')`,
-    ], ["text", isText]];
+    return [
+      ["jsonb", `${isText} and json_valid(v) and not instr(v, '\\u0000')`],
+      ["text", isText],
+    ];
   }
   if (/^uuid$/i.test(declared)) return [["uuid", `v glob '${uuidForm}'`]];
   if (/^date$/i.test(declared)) {

@@ -32,9 +32,11 @@ export class ResultThread {
     worker.on("message", () => void worker.terminate());
     port1.on("message", (answer: Answer) => {
       if ("value" in answer) this.#answer?.resolve(answer.value);
-      else {this.#answer?.reject(
+      else {
+        this.#answer?.reject(
           new ConveyorError(answer.code, answer.message),
-        );}
+        );
+      }
       this.#answer = undefined;
     });
   }

@@ -55,9 +55,11 @@ export class FileBackups implements BackupStore {
       const id = name.slice(0, -ending.length);
       const info = await infoOf(id, path);
       if (info) kept.set(id, info);
-      else {log.warn("Ignoring a file that is damaged or not a backup", {
+      else {
+        log.warn("Ignoring a file that is damaged or not a backup", {
           path,
-        });}
+        });
+      }
     }
     return new FileBackups(folder, kept);
   }

@@ -122,7 +122,7 @@ function changedColumns(pair: Pair): readonly string[] {
   ];
   return [...new Set(names)].filter((column) =>
     JSON.stringify(ruleOf(old, column, keyed)) !==
-      JSON.stringify(ruleOf(source, column, keyed))
+    JSON.stringify(ruleOf(source, column, keyed))
   );
 }
 

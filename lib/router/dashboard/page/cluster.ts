@@ -154,8 +154,11 @@ export function sourceView(
         ["Partition", (row) => `${row.partition}`],
         ["Resumes at", (row) => row.cursor || row.resumesAt || "–", "number"],
         ["Committed", (row) => ago(row.committedAtMs, nowMs), "number"],
-        ["Held by refused records", ({ hold }) =>
-          hold ? badge("warn", hold) : "–", "number"],
+        [
+          "Held by refused records",
+          ({ hold }) => hold ? badge("warn", hold) : "–",
+          "number",
+        ],
       ]),
     next !== undefined &&
     link(

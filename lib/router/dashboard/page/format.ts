@@ -51,10 +51,12 @@ function singular(unit: string): string {
   return unit.replace(/ies$/, "y").replace(/(?<=ch)es$|s$/, "");
 }
 
-const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000], [
-  "s",
-  1_000,
-]] as const;
+const units = [
+  ["d", 86_400_000],
+  ["h", 3_600_000],
+  ["min", 60_000],
+  ["s", 1_000],
+] as const;
 
 export function duration(ms: number | null): string {
   if (ms === null) return "–";

@@ -98,9 +98,10 @@ export class Link {
     if (hasRecords) connection.calls++;
     const startMs = systemClock.monotonicMs();
     try {
-      const answer = await (isBranch(connection)
-        ? this.#callBranch(connection, method, request, limits)
-        : this.pool.call(this.url, method, request, limits));
+      const answer =
+        await (isBranch(connection)
+          ? this.#callBranch(connection, method, request, limits)
+          : this.pool.call(this.url, method, request, limits));
       this.calledMs = systemClock.monotonicMs();
       if (hasRecords) {
         const ms = (this.calledMs - startMs) / (limits.parts ?? 1);

@@ -120,9 +120,12 @@ async function survey(
   const [own, ...results] = await Promise.all([
     checkStages(plan, before, host),
     ...others.map((id) =>
-      peers!.call(id, methods.checkStages, {
-        config: configCodec.encode(plan.config),
-      }, { timeoutMs: checkMs }).catch(asConveyorError)
+      peers!.call(
+        id,
+        methods.checkStages,
+        { config: configCodec.encode(plan.config) },
+        { timeoutMs: checkMs },
+      ).catch(asConveyorError)
     ),
   ]);
   const answers = new Map([[nodeId, own]]), warnings: string[] = [];

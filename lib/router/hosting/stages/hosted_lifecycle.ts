@@ -131,9 +131,10 @@ export class HostedLifecycle {
     const earlier = sourcesThatCreate(before);
     await Promise.all(
       sourcesThatCreate(plan).map(async (stage) => {
-        const { options = stage.options } = earlier.find(({ stageId, name }) =>
-          stageId === stage.stageId && name === stage.name
-        ) ?? {};
+        const { options = stage.options } =
+          earlier.find(({ stageId, name }) =>
+            stageId === stage.stageId && name === stage.name
+          ) ?? {};
         if (options === stage.options) {
           return;
         }

@@ -2,11 +2,14 @@
 export function remoteMethods<T>(
   send: (call: { name: keyof T; request: never }) => Promise<unknown>,
 ): T {
-  return new Proxy({}, {
-    // With a method `then`, `await` would take the object for a promise.
-    get: (_, name) =>
-      name === "then"
-        ? undefined
-        : (request: never) => send({ name: name as keyof T, request }),
-  }) as T;
+  return new Proxy(
+    {},
+    {
+      // With a method `then`, `await` would take the object for a promise.
+      get: (_, name) =>
+        name === "then"
+          ? undefined
+          : (request: never) => send({ name: name as keyof T, request }),
+    },
+  ) as T;
 }

@@ -24,10 +24,12 @@ Deno.test({
   const portOf = (address: string) => Number(address.split(":").at(-1));
   const nodes = pods.all.map(({ id, url, raft }) =>
     running.adopt(
-      new RouterNode(id, pods.folder, [portOf(url), portOf(raft)], [
-        "--peers",
-        peers,
-      ]),
+      new RouterNode(
+        id,
+        pods.folder,
+        [portOf(url), portOf(raft)],
+        ["--peers", peers],
+      ),
       (node) => node.kill(),
     )
   );

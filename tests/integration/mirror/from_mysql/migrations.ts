@@ -92,10 +92,12 @@ export const migrations: Record<string, (drawn: Drawn) => string[]> = {
       `${table.fill()} and n % 5 > 0`,
     ]),
   "new table": ({ tables, name, type }) => {
-    const table = new Table(name, 100, { id: types.local }, {
-      a: type,
-      b: types.int,
-    });
+    const table = new Table(
+      name,
+      100,
+      { id: types.local },
+      { a: type, b: types.int },
+    );
     tables.push(table);
     return table.create();
   },
@@ -124,10 +126,10 @@ export const migrations: Record<string, (drawn: Drawn) => string[]> = {
     { table, column },
   ) => [`update ${table} set ${column.name} = default`],
   "XA transaction": ({ table, name, chance }) =>
-    ["rollback", "commit"].map((end) =>
-      `xa start '${name}'; ${table.write(chance, true)}; ${
-        table.write(chance, false)
-      };
-      xa end '${name}'; xa prepare '${name}'; xa ${end} '${name}'`
-    ),
+    ["rollback", "commit"].map((
+      end,
+    ) => `xa start '${name}'; ${table.write(chance, true)}; ${
+      table.write(chance, false)
+    };
+      xa end '${name}'; xa prepare '${name}'; xa ${end} '${name}'`),
 };

@@ -83,11 +83,15 @@ export class Primary implements Source, AsyncDisposable {
   ): Promise<boolean> {
     const idle = this.#idle, { url, socket } = this.#server;
     const db = idle.pop() ??
-      new Connection({ url: `${url}?socket=${socket}&connect_timeout=60` }, {
-        sql_mode: "default",
-        // The server finds no deadlock between locks of rows and of tables.
-        innodb_lock_wait_timeout: 1,
-      }, true);
+      new Connection(
+        { url: `${url}?socket=${socket}&connect_timeout=60` },
+        {
+          sql_mode: "default",
+          // The server finds no deadlock between locks of rows and of tables.
+          innodb_lock_wait_timeout: 1,
+        },
+        true,
+      );
     this.#running++;
     try {
       if (!db.version) await db.ready();

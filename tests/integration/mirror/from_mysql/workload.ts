@@ -45,11 +45,12 @@ export class Workload {
     } = types;
     this.#tables = [
       new Table("people", rows, { id: name }, { flag, latin, note: text }),
-      new Table("Order Lines", rows, { mood, bytes }, {
-        price,
-        doc: json,
-        day,
-      }),
+      new Table(
+        "Order Lines",
+        rows,
+        { mood, bytes },
+        { price, doc: json, day },
+      ),
       new Table(
         "events",
         rows,

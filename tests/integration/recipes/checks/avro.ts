@@ -80,10 +80,13 @@ export const checks: RecipeChecks = {
           count(*)::int, sum(id - ${`${firstId}`}::bigint)::int
         from orders group by 1, 2, 3 order by 3`;
       const same = { total: "12345678901234567890.10", at: "00.123456" };
-      assertEquals([...rows], [
-        { ...same, receipt: "00ff", count: 1_800, sum: 9_000_000 },
-        { ...same, receipt: null, count: 3_600, sum: 7_200_000 },
-      ]);
+      assertEquals(
+        [...rows],
+        [
+          { ...same, receipt: "00ff", count: 1_800, sum: 9_000_000 },
+          { ...same, receipt: null, count: 3_600, sum: 7_200_000 },
+        ],
+      );
       let letters: string[] = [];
       await until(async () => {
         const output = await recipe.shell("conveyor letters list");

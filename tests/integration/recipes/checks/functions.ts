@@ -20,15 +20,18 @@ export const checks: RecipeChecks = {
   "Enrich from an API": async (recipe) => {
     let badPath = "";
     await using api: LoopbackApi = new LoopbackApi(({ pathname }) =>
-      Response.json({ name: "Ann" }, {
-        status: api.requests.length === 1
-          ? 429
-          : pathname === badPath
-          ? 400
-          : pathname === "/customers/7"
-          ? 200
-          : 404,
-      })
+      Response.json(
+        { name: "Ann" },
+        {
+          status: api.requests.length === 1
+            ? 429
+            : pathname === badPath
+            ? 400
+            : pathname === "/customers/7"
+            ? 200
+            : 404,
+        },
+      )
     );
     useApi(recipe, api);
     await recipe.run();

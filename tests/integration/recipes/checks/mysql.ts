@@ -30,9 +30,10 @@ export const checks: RecipeChecks = {
       const rows = await target.sql`
         select pg_typeof(ID)::text as id, pg_typeof(SeenAt)::text as time from Users
         where IsActive and SeenAt = '2026-01-02 03:04:05Z'`;
-      assertEquals([...rows], [
-        { id: "bigint", time: "timestamp with time zone" },
-      ]);
+      assertEquals(
+        [...rows],
+        [{ id: "bigint", time: "timestamp with time zone" }],
+      );
       const [added] = await target
         .sql`insert into Users default values returning ID::int`;
       assertEquals(added!.id, 8);

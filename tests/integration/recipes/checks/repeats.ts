@@ -37,10 +37,12 @@ export const checks: RecipeChecks = {
       await push("b", 300, 3);
       const rows = await database
         .sql`select cents::int, count(*)::int from payments group by 1 order by 1`;
-      assertEquals(rows.map(Object.values), [[1, 99], [2, 100], [3, 100], [
-        950,
-        1,
-      ]]);
+      assertEquals(rows.map(Object.values), [
+        [1, 99],
+        [2, 100],
+        [3, 100],
+        [950, 1],
+      ]);
       await recipe.shell("kill $(jobs -p); wait");
     },
   },

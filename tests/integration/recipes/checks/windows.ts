@@ -131,12 +131,11 @@ export const checks: RecipeChecks = {
     };
     const bob = ["bob", "08:05:00", 0, 1];
     await recipe.runNext();
-    assertEquals(sessions(), [["ada", "08:00:00", 600, 2], [
-      "ada",
-      "09:00:00",
-      0,
-      1,
-    ], bob]);
+    assertEquals(sessions(), [
+      ["ada", "08:00:00", 600, 2],
+      ["ada", "09:00:00", 0, 1],
+      bob,
+    ]);
     await recipe.crash();
     await recipe.shell(`conveyor serve clicks.yaml &
       until conveyor get clicks >/dev/null 2>&1; do sleep 0.2; done

@@ -73,18 +73,22 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, getVersion, { ...of, version: 3n });
       assertEquals(await listed(false), true);
       await here.answers(acceptGaps, of, { accepted: {} });
-      await here.answers(admin.disablePipeline, { ...of, drain: true }, {
-        pendingRecords: 0n,
-      });
+      await here.answers(
+        admin.disablePipeline,
+        { ...of, drain: true },
+        { pendingRecords: 0n },
+      );
       assertEquals([await listed(false), await listed(true)], [false, true]);
       await there.answers(admin.enablePipeline, of, { success: true });
       await here.answers(changePipelines, { enable: [id] }, { warnings: [] });
       await here.answers(recopy, of, { tables: [] });
       await here.refuses(Code.FailedPrecondition, trigger, of);
       await here.answers(admin.deletePipeline, of, { success: false });
-      await here.answers(admin.deletePipeline, { ...of, force: true }, {
-        success: true,
-      });
+      await here.answers(
+        admin.deletePipeline,
+        { ...of, force: true },
+        { success: true },
+      );
       await there.answers(admin.getPipeline, of, { found: false });
       await there.refuses(Code.NotFound, admin.deletePipeline, of);
     },
@@ -92,10 +96,14 @@ export const adminWalks: readonly Walk[] = [
   {
     title: "the status of the cluster and of a node",
     run: async (here, there) => {
-      const seen = await here.answers(admin.getClusterStatus, {}, {
-        health: ClusterHealth.Healthy,
-        nodes: [{ nodeId: 1n }, { nodeId: 2n }, { nodeId: 3n }],
-      });
+      const seen = await here.answers(
+        admin.getClusterStatus,
+        {},
+        {
+          health: ClusterHealth.Healthy,
+          nodes: [{ nodeId: 1n }, { nodeId: 2n }, { nodeId: 3n }],
+        },
+      );
       const { leaderId, term } = seen;
       await there.answers(admin.getClusterStatus, {}, { leaderId, term });
       const { metrics } = await here.answers(admin.getMetrics, {});

@@ -46,16 +46,19 @@ export const backupWalks: readonly Walk[] = [
       await here.answers(commitOffset, { sourceId, offset: 9n });
       const look = { ...copy, validateOnly: true };
       await there.answers(backups.restoreSnapshot, look, { success: true });
-      await here.answers(getSourceOffset, { sourceId }, {
-        offsets: { 0: 10n },
-      });
+      await here.answers(
+        getSourceOffset,
+        { sourceId },
+        { offsets: { 0: 10n } },
+      );
       await there.answers(backups.restoreSnapshot, copy, { success: true });
       await here.answers(getSourceOffset, { sourceId }, { offsets: { 0: 6n } });
       const { serviceCount, pipelineCount } = before;
-      await here.answers(backups.getStateMetadata, {}, {
-        serviceCount,
-        pipelineCount,
-      });
+      await here.answers(
+        backups.getStateMetadata,
+        {},
+        { serviceCount, pipelineCount },
+      );
       await here.answers(backups.deleteSnapshot, of, { success: true });
       await here.answers(backups.deleteSnapshot, of, { success: false });
       await there.answers(backups.deleteSnapshot, copy, { success: true });

@@ -35,9 +35,11 @@ export const clusterWalks: readonly Walk[] = [
         const { methods } = serviceOf<ServerReflectionMethods>(
           `grpc.reflection.${version}.ServerReflection`,
         );
-        await here.answers(methods.serverReflectionInfo, {
-          fileContainingSymbol: "grpc.health.v1.Health",
-        }, { fileDescriptorResponse: {} });
+        await here.answers(
+          methods.serverReflectionInfo,
+          { fileContainingSymbol: "grpc.health.v1.Health" },
+          { fileDescriptorResponse: {} },
+        );
       }
     },
   },
@@ -112,9 +114,11 @@ export const leaderWalk: Walk = {
     await here.refuses(Code.NotFound, cluster.transferLeadership, {
       nodeId: 99n,
     });
-    await here.answers(cluster.transferLeadership, { nodeId: successor }, {
-      leader: { nodeId: successor },
-    });
+    await here.answers(
+      cluster.transferLeadership,
+      { nodeId: successor },
+      { leader: { nodeId: successor } },
+    );
     await until(() => leads(there));
     await here.refuses(Code.Unavailable, cluster.transferLeadership, {});
     assertEquals(await leads(here), false);

@@ -48,9 +48,11 @@ export async function connectors(called: Called): Promise<void> {
   await using calls = await to(transforms);
   const { Success } = TransformStatus;
   await calls.answers(transform.getCapabilities, {});
-  await calls.answers(transform.processBatch, { inputBatch: batch }, {
-    results: [{ originalId: record.id, status: Success }],
-  });
+  await calls.answers(
+    transform.processBatch,
+    { inputBatch: batch },
+    { results: [{ originalId: record.id, status: Success }] },
+  );
   await calls.answers(transform.processStream, { init: {} }, { ready: {} });
 
   await using lookups = await serveLookup(() => ({ city: "Seattle" }), own);
@@ -65,10 +67,11 @@ export async function connectors(called: Called): Promise<void> {
   await using writes = await to(sinks);
   await writes.answers(sink.getCapacity, {});
   await writes.answers(sink.flush, {}, { success: true, flushedRecords: 0n });
-  await writes.answers(sink.writeBatch, { batch }, {
-    status: WriteStatus.Success,
-    results: [result],
-  });
+  await writes.answers(
+    sink.writeBatch,
+    { batch },
+    { status: WriteStatus.Success, results: [result] },
+  );
   await writes.answers(sink.writeStream, { init: {} }, { ready: {} });
 
   await using sources = await serveSource(async function* () {

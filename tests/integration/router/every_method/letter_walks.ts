@@ -36,9 +36,11 @@ export const letterWalks: readonly Walk[] = [
       const kept = await here.stream(letters.list, [{ filter }]);
       const ids = kept.map(({ deadLetterId }) => deadLetterId);
       assertEquals(ids.length, 2);
-      await here.answers(letters.get, { deadLetterId: ids[0]! }, {
-        pipelineId,
-      });
+      await here.answers(
+        letters.get,
+        { deadLetterId: ids[0]! },
+        { pipelineId },
+      );
       await here.answers(letters.stats, { filter }, { count: 2n });
       const found = await here.stream(letters.search, [{ filter }]);
       assertEquals(found[0]!.groups[0]!.deadLetterIds, ids);
@@ -85,9 +87,11 @@ export const letterWalks: readonly Walk[] = [
       await here.answers(letters.discard, { filter: one }, { discarded: 1n });
       await here.answers(letters.discard, { filter: one }, { discarded: 0n });
       await here.refuses(Code.InvalidArgument, letters.discard, { filter });
-      await here.answers(letters.discard, { filter, yes: true }, {
-        discarded: 1n,
-      });
+      await here.answers(
+        letters.discard,
+        { filter, yes: true },
+        { discarded: 1n },
+      );
       await here.refuses(Code.NotFound, letters.get, {
         deadLetterId: ids[0]!,
       });

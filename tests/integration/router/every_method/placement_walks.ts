@@ -19,12 +19,16 @@ export const placementWalks: readonly Walk[] = [{
     const connector = { ...stage, name: "file", role: "sink", options };
     const { nodeIds } = await here.answers(methods.findSharers, connector);
     assertEquals(nodeIds, [1, 2, 3]);
-    await there.answers(methods.seeMark, { connector, mark: "x" }, {
-      isSeen: false,
-    });
-    await here.answers(methods.runStep, { connector, step: "holds" }, {
-      result: "",
-    });
+    await there.answers(
+      methods.seeMark,
+      { connector, mark: "x" },
+      { isSeen: false },
+    );
+    await here.answers(
+      methods.runStep,
+      { connector, step: "holds" },
+      { result: "" },
+    );
     await here.refuses(Code.InvalidArgument, methods.runStep, {
       connector,
       step: "write",

@@ -16,14 +16,17 @@ export const progressWalks: readonly Walk[] = [
         serviceId,
         data: new Uint8Array(bytes),
       });
-      await here.answers(progress.getCheckpoint, { serviceId }, {
-        found: false,
-      });
+      await here.answers(
+        progress.getCheckpoint,
+        { serviceId },
+        { found: false },
+      );
       await here.answers(progress.saveCheckpoint, save(1), { success: true });
-      await there.answers(progress.getCheckpoint, { serviceId }, {
-        found: true,
-        data: new Uint8Array([1]),
-      });
+      await there.answers(
+        progress.getCheckpoint,
+        { serviceId },
+        { found: true, data: new Uint8Array([1]) },
+      );
       await there.answers(progress.saveCheckpoint, save(2), { success: true });
       const tooLarge = {
         serviceId,
@@ -35,9 +38,11 @@ export const progressWalks: readonly Walk[] = [
         tooLarge,
       );
       await here.refuses(Code.InvalidArgument, progress.saveCheckpoint, {});
-      await here.answers(progress.getCheckpoint, { serviceId }, {
-        data: new Uint8Array([2]),
-      });
+      await here.answers(
+        progress.getCheckpoint,
+        { serviceId },
+        { data: new Uint8Array([2]) },
+      );
     },
   },
   {
@@ -47,16 +52,22 @@ export const progressWalks: readonly Walk[] = [
       const report = (position: bigint) => ({
         watermark: { sourceId, position, timestamp: { seconds: position } },
       });
-      await here.answers(progress.getSourceOffset, { sourceId }, {
-        offsets: {},
-      });
-      await here.answers(progress.getWatermark, { sourceId }, {
-        watermarks: [],
-      });
+      await here.answers(
+        progress.getSourceOffset,
+        { sourceId },
+        { offsets: {} },
+      );
+      await here.answers(
+        progress.getWatermark,
+        { sourceId },
+        { watermarks: [] },
+      );
       await here.answers(progress.commitOffset, commit(5n), { success: true });
-      await there.answers(progress.getSourceOffset, { sourceId }, {
-        offsets: { 0: 6n },
-      });
+      await there.answers(
+        progress.getSourceOffset,
+        { sourceId },
+        { offsets: { 0: 6n } },
+      );
       await there.answers(progress.commitOffset, commit(4n), {
         success: false,
       });
@@ -66,12 +77,16 @@ export const progressWalks: readonly Walk[] = [
       await there.answers(progress.reportWatermark, report(4n), {
         accepted: false,
       });
-      await here.answers(progress.getSourceOffset, { sourceId }, {
-        offsets: { 0: 6n },
-      });
-      await there.answers(progress.getWatermark, { sourceId }, {
-        watermarks: [{ position: 5n }],
-      });
+      await here.answers(
+        progress.getSourceOffset,
+        { sourceId },
+        { offsets: { 0: 6n } },
+      );
+      await there.answers(
+        progress.getWatermark,
+        { sourceId },
+        { watermarks: [{ position: 5n }] },
+      );
       await here.refuses(Code.InvalidArgument, progress.commitOffset, {});
       await here.refuses(Code.InvalidArgument, progress.reportWatermark, {});
       await here.refuses(Code.InvalidArgument, progress.getSourceOffset, {});
@@ -83,21 +98,22 @@ export const progressWalks: readonly Walk[] = [
     run: async (here, there, sourceId) => {
       const hold = { first: 6n, last: 9n };
       await there.answers(progress.holdOffset, { sourceId, hold }, {});
-      await here.answers(progress.getSourceOffset, { sourceId }, {
-        offsets: {},
-        holds: { 0: hold },
-      });
+      await here.answers(
+        progress.getSourceOffset,
+        { sourceId },
+        { offsets: {}, holds: { 0: hold } },
+      );
       await here.refuses(Code.InvalidArgument, progress.holdOffset, {});
-      await here.answers(progress.commitOffset, {
-        sourceId,
-        offset: 5n,
-        hold,
-        epoch: 0n,
-      }, { success: true });
-      await there.answers(progress.getSourceOffset, { sourceId }, {
-        offsets: { 0: 6n },
-        holds: { 0: hold },
-      });
+      await here.answers(
+        progress.commitOffset,
+        { sourceId, offset: 5n, hold, epoch: 0n },
+        { success: true },
+      );
+      await there.answers(
+        progress.getSourceOffset,
+        { sourceId },
+        { offsets: { 0: 6n }, holds: { 0: hold } },
+      );
       const skip = progress.skipRefusedRecords;
       await there.answers(skip, { sourceId }, { skipped: { 0: hold } });
       await here.answers(skip, { sourceId }, { skipped: {} });
@@ -116,10 +132,11 @@ export const progressWalks: readonly Walk[] = [
         sinks,
       });
       await here.answers(reset, { sourceId, next: 3n }, { partitions: [0] });
-      await there.answers(progress.getSourceOffset, { sourceId }, {
-        offsets: { 0: 3n },
-        holds: {},
-      });
+      await there.answers(
+        progress.getSourceOffset,
+        { sourceId },
+        { offsets: { 0: 3n }, holds: {} },
+      );
     },
   },
   {
@@ -149,9 +166,11 @@ export const progressWalks: readonly Walk[] = [
       await there.answers(get, { pipelineId }, { sourceOffsets: {} });
       const commit = { sourceId: pipelineId, offset: 5n };
       await here.answers(progress.commitOffset, commit);
-      await there.answers(get, { pipelineId }, {
-        sourceOffsets: { [pipelineId]: { offsets: { 0: 5n } } },
-      });
+      await there.answers(
+        get,
+        { pipelineId },
+        { sourceOffsets: { [pipelineId]: { offsets: { 0: 5n } } } },
+      );
       await here.answers(deletePipeline, { pipelineId });
       await there.refuses(Code.NotFound, get, { pipelineId });
     },

@@ -181,20 +181,26 @@ export const recordWalks: readonly Walk[] = [
       await here.answers(plane.getHeldPartitions, claim, { partitions: [] });
       await here.refuses(Code.InvalidArgument, plane.getHeldPartitions, {});
       const sources = [{ sourceId: "nobody" }];
-      await here.answers(plane.getSourceNeeds, { sources }, {
-        needs: [{ needsRouter: false }],
-      });
+      await here.answers(
+        plane.getSourceNeeds,
+        { sources },
+        { needs: [{ needsRouter: false }] },
+      );
       await here.refuses(Code.InvalidArgument, plane.getSourceNeeds, {
         sources: [{}],
       });
       await here.answers(plane.getActivity, {}, { pipelines: { [name]: {} } });
-      await here.answers(plane.setAsideHere, { ...of, recordName: "none" }, {
-        stageId: "",
-      });
+      await here.answers(
+        plane.setAsideHere,
+        { ...of, recordName: "none" },
+        { stageId: "" },
+      );
       await here.refuses(Code.InvalidArgument, plane.setAsideHere, of);
-      await here.answers(plane.getBlockedHere, { recordName: "none" }, {
-        stageId: "",
-      });
+      await here.answers(
+        plane.getBlockedHere,
+        { recordName: "none" },
+        { stageId: "" },
+      );
       await here.refuses(Code.InvalidArgument, plane.getBlockedHere, {});
       const { traceRecord } = traceService.methods;
       await here.answers(traceRecord, { sourceId: "nobody" }, { places: [] });

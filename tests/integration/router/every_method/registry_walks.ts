@@ -104,9 +104,11 @@ export const registryWalks: readonly Walk[] = [
         commitGroupOffset,
         commit(one, 1n, 1n),
       );
-      await here.answers(getGroupOffsets, { groupId: name }, {
-        sourceOffsets: {},
-      });
+      await here.answers(
+        getGroupOffsets,
+        { groupId: name },
+        { sourceOffsets: {} },
+      );
       const { registrationId } = await here.answers(
         registry.register,
         entry(one, 1, name),
@@ -142,9 +144,11 @@ export const registryWalks: readonly Walk[] = [
       await here.answers(commitGroupOffset, commit(two, both.generation, 6n), {
         success: true,
       });
-      await there.answers(getGroupOffsets, { groupId: name }, {
-        sourceOffsets: { [name]: { offsets: { 0: 6n } } },
-      });
+      await there.answers(
+        getGroupOffsets,
+        { groupId: name },
+        { sourceOffsets: { [name]: { offsets: { 0: 6n } } } },
+      );
       // A member gives up its partition with its next heartbeat. Then the other member gets it.
       await heart.say(beat);
       await until(async () => {

@@ -68,10 +68,11 @@ export const sidecarWalks: readonly Walk[] = [
         initialAssignments: [{ pipelineId }],
       });
       const { registrationId, versions } = second;
-      await there.answers(sidecars.heartbeat, {
-        ...of,
-        registrationId: first.registrationId,
-      }, { acknowledged: false });
+      await there.answers(
+        sidecars.heartbeat,
+        { ...of, registrationId: first.registrationId },
+        { acknowledged: false },
+      );
       const known = { versions, draining: false };
       const beat = { ...of, registrationId, known };
       await here.answers(sidecars.heartbeat, beat, nothing);

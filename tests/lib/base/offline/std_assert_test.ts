@@ -22,11 +22,10 @@ import {
 Deno.test("AssertionError() is an Error of that name, with its cause", () => {
   const error = new AssertionError("What", { cause: 1 });
   assert(error instanceof Error);
-  assertEquals([error.name, error.message, error.cause], [
-    "AssertionError",
-    "What",
-    1,
-  ]);
+  assertEquals(
+    [error.name, error.message, error.cause],
+    ["AssertionError", "What", 1],
+  );
 });
 
 Deno.test("assert() and assertFalse() look at truth alone", () => {

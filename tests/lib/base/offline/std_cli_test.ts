@@ -120,11 +120,8 @@ Deno.test("parseArgs() types flags by the lists that name them", () => {
   const many: string[] = parsed.many;
   // @ts-expect-error no list names it
   const other: string = parsed.other;
-  assertEquals([on, name, port, many, other], [
-    false,
-    undefined,
-    "1",
-    [],
-    undefined,
-  ]);
+  assertEquals(
+    [on, name, port, many, other],
+    [false, undefined, "1", [], undefined],
+  );
 });

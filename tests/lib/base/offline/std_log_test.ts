@@ -44,12 +44,10 @@ Deno.test("a formatter gets the message with its level, time, logger and argumen
   setup({ handlers: { own }, loggers: { tasks: { handlers: ["own"] } } });
   assertEquals(getLogger("tasks").info("hello", { a: 1 }, 2), "hello");
   const { level, levelName, loggerName, args, datetime } = records[0]!;
-  assertEquals([level, levelName, loggerName, args], [
-    20,
-    "INFO",
-    "tasks",
-    [{ a: 1 }, 2],
-  ]);
+  assertEquals(
+    [level, levelName, loggerName, args],
+    [20, "INFO", "tasks", [{ a: 1 }, 2]],
+  );
   assertEquals(datetime instanceof Date, true);
   assertEquals(own.lines, ["own hello"]);
 });

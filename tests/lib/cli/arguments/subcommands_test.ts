@@ -129,11 +129,11 @@ for (const args of [[], ["help"], ["--help"], ["-h"]]) {
 }
 
 for (
-  const args of [["help", "disable"], ["disable", "--help"], [
-    "disable",
-    "a",
-    "-h",
-  ]]
+  const args of [
+    ["help", "disable"],
+    ["disable", "--help"],
+    ["disable", "a", "-h"],
+  ]
 ) {
   Deno.test(`readCommandLine [${args}] requests help about one command`, () => {
     const line = readCommandLine(commands, globalFlags, args);

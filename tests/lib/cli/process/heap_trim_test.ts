@@ -27,8 +27,8 @@ Deno.test("needsTrim() wants a small heap that has grown, and no recent trim", (
 Deno.test("trimHeap() shrinks the young generation, and needs no permission", async () => {
   const script = `
     import { trimHeap } from "${
-    import.meta.resolve("../../../../lib/cli/process/heap_trim.ts")
-  }";
+      import.meta.resolve("../../../../lib/cli/process/heap_trim.ts")
+    }";
     const recent = [];
     for (let i = 0; Deno.memoryUsage().heapTotal < 40 * ${mib}; i++) {
       for (let at = 0; at < 20_000; at++) recent[at] = { i, at };

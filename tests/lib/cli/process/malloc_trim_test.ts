@@ -6,8 +6,8 @@ import { testOrSkip } from "../../../fixtures/process/test_or_skip.ts";
 async function trimmedMib(...flags: string[]): Promise<number> {
   const script = `
     import { openMallocTrim } from "${
-    import.meta.resolve("../../../../lib/cli/process/malloc_trim.ts")
-  }";
+      import.meta.resolve("../../../../lib/cli/process/malloc_trim.ts")
+    }";
     const malloc = openMallocTrim();
     globalThis.buffers = Array.from({ length: 1_024 }, () => new Uint8Array(65_536).fill(1));
     for (let at = 0; at < 1_024; at += 2) buffers[at].buffer.transfer(0);

@@ -159,12 +159,10 @@ Deno.test("toSidecarOptions() reads the labels, the group and the version of a s
     LOCAL_SERVICES: "store=sink+label:region=eu+group:g+version:2@localhost:1",
   });
   const { labels, groupId, version } = services![0]!;
-  assertEquals([serviceLabels, labels, groupId, version], [
-    { zone: "a" },
-    { region: "eu" },
-    "g",
-    "2",
-  ]);
+  assertEquals(
+    [serviceLabels, labels, groupId, version],
+    [{ zone: "a" }, { region: "eu" }, "g", "2"],
+  );
 });
 
 Deno.test("sidecars begin at different routers only with CONVEYOR_SHUFFLE", async () => {

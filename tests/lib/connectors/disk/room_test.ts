@@ -45,19 +45,25 @@ Deno.test("a buffer grows to max_bytes or to the reserve, and may always use its
 });
 
 Deno.test("only a buffer with a small backlog may use half of the reserve", () => {
-  assertEquals([
-    mayUseReserve(roomOf(1, 0, 257), mib, mib),
-    mayUseReserve(roomOf(1, 0, 256), mib, mib),
-    mayUseReserve(roomOf(16, 0, 500), mib, 16 * mib),
-    mayUseReserve(roomOf(1_000, 0, 500), mib, mib),
-  ], [true, false, false, false]);
+  assertEquals(
+    [
+      mayUseReserve(roomOf(1, 0, 257), mib, mib),
+      mayUseReserve(roomOf(1, 0, 256), mib, mib),
+      mayUseReserve(roomOf(16, 0, 500), mib, 16 * mib),
+      mayUseReserve(roomOf(1_000, 0, 500), mib, mib),
+    ],
+    [true, false, false, false],
+  );
 });
 
 Deno.test("a file shrinks after its backlog, or at once on a full disk", () => {
-  assertEquals([
-    shouldShrink(roomOf(1, 800, 5_000), mib),
-    shouldShrink(roomOf(400, 400, 5_000), 400 * mib),
-    shouldShrink(roomOf(400, 400, 500), 400 * mib),
-    shouldShrink(roomOf(1, 1, 500), 0),
-  ], [true, false, true, false]);
+  assertEquals(
+    [
+      shouldShrink(roomOf(1, 800, 5_000), mib),
+      shouldShrink(roomOf(400, 400, 5_000), 400 * mib),
+      shouldShrink(roomOf(400, 400, 500), 400 * mib),
+      shouldShrink(roomOf(1, 1, 500), 0),
+    ],
+    [true, false, true, false],
+  );
 });

@@ -29,8 +29,9 @@ Deno.test("a conflict raises the versions of its id from there on, in order", ()
       item: { _id, ...item },
     })),
   );
-  assertEquals(again.map(({ i, version }) => [i, version]), [[1, 7n], [
-    2,
-    high + 1n,
-  ], [5, 8n]]);
+  assertEquals(again.map(({ i, version }) => [i, version]), [
+    [1, 7n],
+    [2, high + 1n],
+    [5, 8n],
+  ]);
 });

@@ -42,11 +42,10 @@ for (const name of ["app.log", "app.log*"]) {
       append(path, "4\n");
       using restarted = new Follower(`${folder}/${name}`, cursor);
       for (const files of [running, restarted]) {
-        assertEquals([await files.read(), await files.read(), files.gaps], [
-          ["3", "4"],
-          [],
-          [],
-        ]);
+        assertEquals(
+          [await files.read(), await files.read(), files.gaps],
+          [["3", "4"], [], []],
+        );
       }
       assertEquals(restarted.keys, running.keys.slice(2));
     }));
@@ -71,10 +70,10 @@ for (const name of ["app.log", "app.log*"]) {
         setLater(path, 4);
         append(`${path}.bak`.replace("app", "other"), "no\n");
         using second = new Follower(`${folder}/${name}`, first.cursor);
-        assertEquals([await second.read(), second.gaps], [
-          ["1", "2", "3", "4"],
-          [],
-        ]);
+        assertEquals(
+          [await second.read(), second.gaps],
+          [["1", "2", "3", "4"], []],
+        );
         using third = new Follower(`${folder}/${name}`, second.cursor);
         assertEquals([await third.read(), third.gaps], [[], []]);
       }));
@@ -121,9 +120,10 @@ testOrSkip(
       const { cursor } = running;
       save(`${long}\nold\n1\n2\n`);
       using restarted = new Follower(path, cursor);
-      assertEquals([await running.read(), await restarted.read()], [["2"], [
-        "2",
-      ]]);
+      assertEquals(
+        [await running.read(), await restarted.read()],
+        [["2"], ["2"]],
+      );
       assertEquals(restarted.keys, running.keys.slice(3));
       save(`${long}\nnew\n1\n2\n`);
       assertEquals(await running.read(), [long, "new", "1", "2"]);

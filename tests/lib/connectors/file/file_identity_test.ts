@@ -59,11 +59,10 @@ Deno.test("a source repeats no line of a file that is renamed or set back in tim
     Deno.utimeSync(`${folder}/b.log`, 1e9, 1e9);
     using restarted = new Follower(pattern, cursor);
     for (const source of [running, restarted]) {
-      assertEquals([await source.read(), await source.read(), source.gaps], [
-        ["2"],
-        [],
-        [],
-      ]);
+      assertEquals(
+        [await source.read(), await source.read(), source.gaps],
+        [["2"], [], []],
+      );
     }
   }));
 

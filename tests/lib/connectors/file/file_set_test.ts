@@ -177,10 +177,10 @@ Deno.test("FileSet continues inside a JSON array with the same keys", () =>
     append(path, '{"data":[{"n":1},{"n":1},\n7]}');
     using first = new Follower(path, "", { records_at: "data" });
     const all = await first.read();
-    assertEquals([all, new Set(first.keys).size], [
-      ['{"n":1}', '{"n":1}', "7"],
-      3,
-    ]);
+    assertEquals(
+      [all, new Set(first.keys).size],
+      [['{"n":1}', '{"n":1}', "7"], 3],
+    );
     for (const [at, { cursor }] of first.records.entries()) {
       using next = new Follower(path, cursor, { records_at: "data" });
       assertEquals(await next.read(), all.slice(at + 1));
@@ -286,9 +286,9 @@ Deno.test("FileSet skips the zeros that copytruncate leaves under a writer", () 
       using first = new Follower(path);
       assertEquals(await first.read(), ["1", "2"]);
       using next = new Follower(path, first.records[0]!.cursor);
-      assertEquals([await next.read(), next.keys], [
-        ["2"],
-        first.keys.slice(1),
-      ]);
+      assertEquals(
+        [await next.read(), next.keys],
+        [["2"], first.keys.slice(1)],
+      );
     }
   }));

@@ -36,9 +36,12 @@ Deno.test("longestTable() counts no links", () => {
 
 Deno.test("hasNullForRows() takes no error for an empty page", () => {
   const before = factsOf({ ok: true, code: 0, page: 1 });
-  const others = [{ ok: true, page: 2 }, { ok: false }, { code: 7 }, {
-    errors: [{}],
-  }];
+  const others = [
+    { ok: true, page: 2 },
+    { ok: false },
+    { code: 7 },
+    { errors: [{}] },
+  ];
   assertEquals(
     others.map((it) =>
       hasNullForRows(factsOf({ data: null, ...it }), before, "data")

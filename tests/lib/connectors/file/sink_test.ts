@@ -206,11 +206,10 @@ Deno.test("file sink writes tabs into a .tsv file, unless the file has commas", 
   inFolder(async (folder) => {
     const path = `${folder}/a.tsv`;
     const options = optionsOf(fileSink, { path, columns: ["a", "b"] });
-    const cases = [["", "a\tb\n1,5\t2\n", 0], [
-      "a,b\n",
-      'a,b\n"1,5",2\n',
-      1,
-    ]] as const;
+    const cases = [
+      ["", "a\tb\n1,5\t2\n", 0],
+      ["a,b\n", 'a,b\n"1,5",2\n', 1],
+    ] as const;
     for (const [before, after, warnings] of cases) {
       Deno.writeTextFileSync(path, before);
       assertEquals((await driver.check!(options, stageOf())).length, warnings);
@@ -265,8 +264,8 @@ Deno.test("file sink warns if a file will not be what its name says", () =>
         .join();
     };
     assertMatch(await warnings("a.csv", "jsonl"), /name it ".jsonl"/);
-    assertEquals([
-      await warnings("a.csv", "text"),
-      await warnings("a.log", "jsonl"),
-    ], ["", ""]);
+    assertEquals(
+      [await warnings("a.csv", "text"), await warnings("a.log", "jsonl")],
+      ["", ""],
+    );
   }));

@@ -22,20 +22,20 @@ Deno.test("follow reads each archive once, unless it has read its content", () =
     Deno.writeFileSync(`${folder}/app-monday.log.gz`, gzipSync("1\n"));
     Deno.writeFileSync(`${folder}/empty.gz`, gzipSync(""));
     Deno.removeSync(`${folder}/app.log`);
-    assertEquals([await source.read(), await source.read(fileQuietMs)], [
-      [],
-      [],
-    ]);
+    assertEquals(
+      [await source.read(), await source.read(fileQuietMs)],
+      [[], []],
+    );
     assertEquals(await afterRestart(), []);
 
     Deno.writeFileSync(`${folder}/sales-2024.gz`, gzipSync("2\n"));
     assertEquals(await afterRestart({ exclude: ["*.gz"] }), []);
     assertEquals(await afterRestart(), ["2"]);
     assertEquals(await source.read(fileQuietMs), ["2"]);
-    assertEquals([await source.read(lastRowQuietMs), await afterRestart()], [
-      [],
-      [],
-    ]);
+    assertEquals(
+      [await source.read(lastRowQuietMs), await afterRestart()],
+      [[], []],
+    );
 
     Deno.writeFileSync(`${folder}/sales-2024.gz`, gzipSync("30\n"));
     assertEquals(await source.read(lastRowQuietMs), []);
@@ -52,10 +52,10 @@ Deno.test("follow waits for the rest of an archive, and reports one that stays c
     }
     Deno.writeFileSync(`${folder}/c.gz`, new Uint8Array());
     using source = new Follower(`${folder}/*`);
-    assertEquals([await source.read(), await source.read(lastRowOnceQuietMs)], [
-      [],
-      [],
-    ]);
+    assertEquals(
+      [await source.read(), await source.read(lastRowOnceQuietMs)],
+      [[], []],
+    );
     Deno.writeFileSync(`${folder}/a.gz`, bytes.subarray(12), { append: true });
     Deno.writeFileSync(`${folder}/c.gz`, gzipSync("3\n"));
     const read = [
@@ -121,10 +121,10 @@ Deno.test("follow skips the archive of a short log that has grown since", () =>
     await source.read();
     Deno.writeFileSync(`${folder}/app.log.1.gz`, gzipSync("1\n"));
     append(`${folder}/app.log`, "2\n");
-    assertEquals([await source.read(), await source.read(lastRowQuietMs)], [
-      ["2"],
-      [],
-    ]);
+    assertEquals(
+      [await source.read(), await source.read(lastRowQuietMs)],
+      [["2"], []],
+    );
   }));
 
 Deno.test("follow reads nothing again if many files were compressed while it was down", () =>

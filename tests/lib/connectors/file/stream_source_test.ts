@@ -395,9 +395,12 @@ Deno.test("a download waits for a rate limit, and repeats no row of a page that 
   const limit = { status: 403, headers: { "retry-after": "0.001" } };
   const cut = { headers: { "content-length": 99 }, body: `${rows[1]}\n` };
   server.files["/a"] = [limit, linked("/b", rows[0])];
-  server.files["/b"] = [cut, limit, { ...limit, status: 500 }, {
-    body: cut.body,
-  }];
+  server.files["/b"] = [
+    cut,
+    limit,
+    { ...limit, status: 500 },
+    { body: cut.body },
+  ];
   assertEquals(await rowsAt(server.url("/a"), { format: "jsonl" }), rows);
   server.files["/a"] = { status: 403, headers: { "x-ratelimit-remaining": 0 } };
   await assertRejects(() => rowsAt(server.url("/a")), Error, "its rate limit");

@@ -31,19 +31,20 @@ testOrSkip(
       const open = `${folder}/open`, shut = `${folder}/shut`;
       for (const each of [open, shut]) Deno.mkdirSync(each);
       for (
-        const [path, mode] of [[`${open}/a.jsonl`, 0o444], [
-          `${shut}/a.jsonl`,
-          0o666,
-        ]] as const
+        const [path, mode] of [
+          [`${open}/a.jsonl`, 0o444],
+          [`${shut}/a.jsonl`, 0o666],
+        ] as const
       ) {
         Deno.writeTextFileSync(path, "");
         Deno.chmodSync(path, mode);
       }
       for (
-        const [path, mode] of [[folder, 0o755], [open, 0o777], [
-          shut,
-          0o555,
-        ]] as const
+        const [path, mode] of [
+          [folder, 0o755],
+          [open, 0o777],
+          [shut, 0o555],
+        ] as const
       ) {
         Deno.chmodSync(path, mode);
       }

@@ -70,14 +70,17 @@ Deno.test("Signatures finds the id of a message, and Slack's challenge", () => {
       .map((value) => Object(value).text ?? value).join();
   };
   const challenge = '{"type":"url_verification","challenge":"c"}';
-  assertEquals([
-    verdictOf("standard", challenge),
-    verdictOf("stripe", '{"id":"evt"}'),
-    verdictOf("stripe", "null"),
-    verdictOf("slack", '{"event_id":"Ev","challenge":"c"}'),
-    verdictOf("slack", "command=a"),
-    verdictOf("slack", challenge),
-  ], ["valid,msg", "valid,evt", "valid,", "valid,Ev", "valid,", "challenge,c"]);
+  assertEquals(
+    [
+      verdictOf("standard", challenge),
+      verdictOf("stripe", '{"id":"evt"}'),
+      verdictOf("stripe", "null"),
+      verdictOf("slack", '{"event_id":"Ev","challenge":"c"}'),
+      verdictOf("slack", "command=a"),
+      verdictOf("slack", challenge),
+    ],
+    ["valid,msg", "valid,evt", "valid,", "valid,Ev", "valid,", "challenge,c"],
+  );
 });
 
 Deno.test("http refuses a signature whose options do not fit, and shows no secret", () => {

@@ -183,10 +183,12 @@ Deno.test("FetchedRecords names a compressed batch that is cut off", () => {
 });
 
 Deno.test("FetchedRecords leaves out an aborted transaction, and no other", () => {
-  const log = [[7n, "aborted"], [8n, "other"], [7n, "marker"], [
-    7n,
-    "next",
-  ]] as const;
+  const log = [
+    [7n, "aborted"],
+    [8n, "other"],
+    [7n, "marker"],
+    [7n, "next"],
+  ] as const;
   const batches = log.map(([producer, text], offset) => {
     const batch = stored(offset, [{ value: Buffer.from(text) }]);
     const control = text === "marker" ? attribute.control : 0;

@@ -33,9 +33,12 @@ Deno.test("mskTokens() signs the URL that asks MSK to connect", async () => {
       datetime: ours.searchParams.get("X-Amz-Date")!,
       signQuery: true,
     }).sign();
-    assertEquals([ours.origin, Object.fromEntries(ours.searchParams)], [
-      url.origin,
-      { ...Object.fromEntries(url.searchParams), "User-Agent": "conveyor" },
-    ]);
+    assertEquals(
+      [ours.origin, Object.fromEntries(ours.searchParams)],
+      [url.origin, {
+        ...Object.fromEntries(url.searchParams),
+        "User-Agent": "conveyor",
+      }],
+    );
   }
 });

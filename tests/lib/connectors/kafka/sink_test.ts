@@ -53,11 +53,11 @@ Deno.test("kafka sink stores each record once after an error code", async () => 
     const [a, b, c] = [1, 2, 3].map((n) => `{"to":"t","n":${n}}`);
     if (code) await rejection(sink.write([a!, b!]), code);
     const results = [...await sink.write([a!, b!]), ...await sink.write([c!])];
-    assertEquals([results, log.values, left], [
-      ["ok", "ok", "ok"],
-      [a, b, c],
-      [],
-    ], Deno.inspect(fault));
+    assertEquals(
+      [results, log.values, left],
+      [["ok", "ok", "ok"], [a, b, c], []],
+      Deno.inspect(fault),
+    );
   }));
 });
 
@@ -71,11 +71,10 @@ Deno.test("kafka sink repeats no message of a write that has timed out", async (
   logs[0].moveTo(1);
   await sink.write([..."abcde"]);
   await sink.write([..."xyz"]);
-  assertEquals([logs.flatMap(({ values }) => values).sort(), left], [[
-    ..."abcde",
-    "first",
-    ..."xyz",
-  ], []]);
+  assertEquals(
+    [logs.flatMap(({ values }) => values).sort(), left],
+    [[..."abcde", "first", ..."xyz"], []],
+  );
 });
 
 Deno.test("kafka sink takes no other message for one that it may have stored", async () => {
@@ -104,11 +103,10 @@ Deno.test("kafka sink lets the stage halve a batch that stays unanswered", async
   while (codes.at(-1) !== DeadlineExceeded && sent < 20) {
     await sink.write(["a", "b"], 100).catch(({ code }) => codes.push(code));
   }
-  assertEquals([codes[0], codes[1], codes.at(-1)], [
-    Unavailable,
-    Unavailable,
-    DeadlineExceeded,
-  ]);
+  assertEquals(
+    [codes[0], codes[1], codes.at(-1)],
+    [Unavailable, Unavailable, DeadlineExceeded],
+  );
 });
 
 Deno.test("kafka sink keeps the limits of Event Hubs for a request", async () => {

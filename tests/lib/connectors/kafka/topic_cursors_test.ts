@@ -6,10 +6,10 @@ import {
 
 Deno.test("cursorsIn() reads the cursors of one topic and of many, and no others", () => {
   assertEquals([...cursorsIn("kafka:1-a:0@2:3")], [["", "kafka:1-a:0@2:3"]]);
-  assertEquals([...cursorsIn("a.b=kafka:1 c=kafka:2")], [["a.b", "kafka:1"], [
-    "c",
-    "kafka:2",
-  ]]);
+  assertEquals(
+    [...cursorsIn("a.b=kafka:1 c=kafka:2")],
+    [["a.b", "kafka:1"], ["c", "kafka:2"]],
+  );
   for (const other of [undefined, "kafka:", "redis kafka 0-0"]) {
     assertEquals(cursorsIn(other).size, 0);
   }

@@ -51,10 +51,13 @@ Deno.test("itemRecords() writes a log record and a span with exact values", () =
     `"status":{"code":"error","message":"declined"},"flags":257,"duration_ns":1000000001,${origin}}`,
   ]);
   const { recordType, eventTime } = recordsOf("traces")[0]!;
-  assertEquals([recordType, eventTime], ["otlp.span", {
-    seconds: 1_767_225_600n,
-    nanos: 123_456_789,
-  }]);
+  assertEquals(
+    [recordType, eventTime],
+    ["otlp.span", {
+      seconds: 1_767_225_600n,
+      nanos: 123_456_789,
+    }],
+  );
 });
 
 Deno.test("itemRecords() writes the points of all kinds of metrics", () => {
@@ -146,10 +149,10 @@ Deno.test("itemRecords() refuses a small request that makes too many records or 
   const empty = (count: number) => Array(count).fill({});
   const scope = { name: "x".repeat(1024 * 1024) };
   for (
-    const scoped of [{ logRecords: empty(100_001) }, {
-      scope,
-      logRecords: empty(65),
-    }]
+    const scoped of [
+      { logRecords: empty(100_001) },
+      { scope, logRecords: empty(65) },
+    ]
   ) {
     assertThrows(
       () => recordsOf("logs", { resourceLogs: [{ scopeLogs: [scoped] }] }),

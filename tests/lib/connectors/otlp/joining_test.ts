@@ -25,10 +25,10 @@ const itemOfText = (signal: Signal, text: string) =>
 
 Deno.test("joined() gives back each field of a split request", () => {
   for (const signal of signals) assertReturns(signal, otlpSamples[signal]);
-  const logRecords = [{ observedTimeUnixNano: "5" }, {
-    timeUnixNano: "5",
-    observedTimeUnixNano: "5",
-  }];
+  const logRecords = [
+    { observedTimeUnixNano: "5" },
+    { timeUnixNano: "5", observedTimeUnixNano: "5" },
+  ];
   assertReturns("logs", otlpRequest("Logs", { logRecords }));
   const dataPoints = [{ asDouble: 2 }, { asInt: "0" }, { asDouble: "-0" }, {}];
   assertReturns(

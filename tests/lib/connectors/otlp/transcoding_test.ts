@@ -43,9 +43,10 @@ Deno.test("encode() reads the JSON that senders write beside the usual form", ()
       name: "cut \ufffd",
       startTimeUnixNano: "1767225600123456789",
       endTimeUnixNano: "1500000000000000000",
-      attributes: [{ value: { bytesValue: "+/8=" } }, {
-        value: { doubleValue: "-0" },
-      }],
+      attributes: [
+        { value: { bytesValue: "+/8=" } },
+        { value: { doubleValue: "-0" } },
+      ],
     },
   );
 });

@@ -129,11 +129,10 @@ letterTest(
     assertEquals(await marks(letters, {}, ids[2]), [4, 5]);
     assertEquals(await marks(letters, { pipelineId: "none" }), []);
     const stats = await letters.stats({ pipelineId: "orders" });
-    assertEquals([stats.count, stats.oldestMs, stats.newestMs], [
-      4,
-      at + 1,
-      at + 5,
-    ]);
+    assertEquals(
+      [stats.count, stats.oldestMs, stats.newestMs],
+      [4, at + 1, at + 5],
+    );
     assertEquals(stats.counts.map(({ count }) => count), [2, 1, 1]);
     assert(stats.bytes > 400 && stats.bytes < letters.bytes);
   },

@@ -58,10 +58,10 @@ Deno.test("lettersOf() finds small and large dead letters after a restart, and r
         slices: () => store.slices(),
         get: (id) => store.get(id).finally(() => reads++),
       }, new AbortController().signal);
-      assertEquals([found.map(({ lineage }) => lineage), reads], [
-        [0, 1],
-        expected,
-      ]);
+      assertEquals(
+        [found.map(({ lineage }) => lineage), reads],
+        [[0, 1], expected],
+      );
     }
   });
 });

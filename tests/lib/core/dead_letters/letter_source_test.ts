@@ -17,11 +17,10 @@ Deno.test("splitRecords() returns the joined records in separate memory", () => 
   assertEquals(split, { record, sourceRecord });
   assert(split.record.buffer !== split.sourceRecord!.buffer);
   // All stored bytes together are a valid record too.
-  assertEquals([...new RecordView().reset(stored).addRecord().payload(0)], [
-    5,
-    0,
-    0,
-  ]);
+  assertEquals(
+    [...new RecordView().reset(stored).addRecord().payload(0)],
+    [5, 0, 0],
+  );
 });
 
 Deno.test("splitRecords() returns the stages that have the record", () => {

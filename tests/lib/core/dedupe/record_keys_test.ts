@@ -102,12 +102,12 @@ Deno.test("behind a buffer, identityReader() trusts only the keys that belong to
       .addBatch();
     return identityOf(view, 0) === identityOf(view, 1);
   };
-  assertEquals([isTrusted("file", "a"), isTrusted("push", "shop\0number")], [
-    true,
-    true,
-  ]);
-  assertEquals([isTrusted("spans", "a"), isTrusted("push", "shop-7")], [
-    false,
-    false,
-  ]);
+  assertEquals(
+    [isTrusted("file", "a"), isTrusted("push", "shop\0number")],
+    [true, true],
+  );
+  assertEquals(
+    [isTrusted("spans", "a"), isTrusted("push", "shop-7")],
+    [false, false],
+  );
 });

@@ -85,10 +85,10 @@ class World extends FlowWorld {
     this.time.pass(60_000);
     assertEquals(this.written.join(" "), written);
     assertEquals(this.input.outcomes(), Array(this.#next - 1).fill("Accepted"));
-    assertEquals([this.flow.inFlight.records, this.flow.inFlight.bytes], [
-      0,
-      0,
-    ]);
+    assertEquals(
+      [this.flow.inFlight.records, this.flow.inFlight.bytes],
+      [0, 0],
+    );
   }
 
   /** Replays the first dead letter. */

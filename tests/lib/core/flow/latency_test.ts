@@ -35,10 +35,18 @@ Deno.test("Flow counts the records of a mixed batch at their own source stages a
   const world = new FlowWorld();
   world.serve("archive", writesAll);
   const ids = ["orders", "returns"];
-  world.flow.setPipeline(straight({}, {
-    stages: [...ids.map((id) => stage(id, "source")), stage("archive", "sink")],
-    edges: ids.map((id) => edge(id, "archive")),
-  }));
+  world.flow.setPipeline(
+    straight(
+      {},
+      {
+        stages: [
+          ...ids.map((id) => stage(id, "source")),
+          stage("archive", "sink"),
+        ],
+        edges: ids.map((id) => edge(id, "archive")),
+      },
+    ),
+  );
   world.source().push([
     ...orders(1, 7),
     ...orders(1, 3, { sourceId: "returns" }),

@@ -288,10 +288,11 @@ Deno.test("Flow stores holds for only so many sources without a pipeline, and le
   };
   for (const name of "abc") assertEquals(outcomeOf(name, 1), "Rejected");
   for (
-    const [name, partition] of [["orders", 0], ["a", 1], [
-      "d",
-      freshPartitionMin,
-    ]] as const
+    const [name, partition] of [
+      ["orders", 0],
+      ["a", 1],
+      ["d", freshPartitionMin],
+    ] as const
   ) {
     const { code } = assertThrows(
       () => outcomeOf(name, 1, partition),

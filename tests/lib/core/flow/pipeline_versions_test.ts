@@ -182,11 +182,10 @@ Deno.test("PipelineVersions restart records that wait for a dead sink in a versi
   assertEquals(new Set(source.outcomes()), new Set(["Accepted"]));
   assertEquals(got(world, "archive"), upTo(320));
   assertEquals(got(world, "live"), upTo(320));
-  assertEquals([...world.flow.report("orders")!.stages.keys()], [
-    "orders",
-    "archive",
-    "live",
-  ]);
+  assertEquals(
+    [...world.flow.report("orders")!.stages.keys()],
+    ["orders", "archive", "live"],
+  );
   void world.flow.close();
   assertEquals(world.time.timers, 0);
 });

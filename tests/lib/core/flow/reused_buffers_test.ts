@@ -129,11 +129,14 @@ Deno.test("Flow keeps each record's key, payload and answer with retries, fan-ou
       for (const { id, payload, metadata } of arrived) {
         const n = Number(id.sequenceNumber);
         const city = cityOf(n);
-        assertEquals([id.idempotencyKey.toHex(), payload.toHex(), metadata], [
-          keys.get(id.sequenceNumber),
-          payloadOf(n).toHex(),
-          { city, [`${lookup}.name`]: `${lookup} ${city}` },
-        ], `SEED=${seed}`);
+        assertEquals(
+          [id.idempotencyKey.toHex(), payload.toHex(), metadata],
+          [keys.get(id.sequenceNumber), payloadOf(n).toHex(), {
+            city,
+            [`${lookup}.name`]: `${lookup} ${city}`,
+          }],
+          `SEED=${seed}`,
+        );
       }
     }
   }

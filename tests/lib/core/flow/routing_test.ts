@@ -108,11 +108,10 @@ Deno.test("Flow sends a record to the targets of the first matching rule, by pri
     order(4, { recordType: "order.big.us" }),
   ]);
   world.time.pass(50);
-  assertEquals([got(world, "big"), got(world, "eu"), got(world, "rest")], [
-    [1, 4],
-    [1, 2, 4],
-    [3],
-  ]);
+  assertEquals(
+    [got(world, "big"), got(world, "eu"), got(world, "rest")],
+    [[1, 4], [1, 2, 4], [3]],
+  );
   assertEquals(source.outcomes().length, 4);
   world.flow.close();
 });

@@ -142,9 +142,11 @@ for (const asks of ["in turn", "at once"] as const) {
     for (
       const [workers, recordMs] of [[1, 50], [16, 200], [16, 1_500]] as const
     ) {
-      const job = one(600, { ...api, asks, workers, recordMs }, {
-        spread: 0.5,
-      });
+      const job = one(
+        600,
+        { ...api, asks, workers, recordMs },
+        { spread: 0.5 },
+      );
       const run = new SlowRun(job).finish();
       checkRows(job, run);
       // The tokens of the first minute are there at the start.
@@ -201,10 +203,11 @@ Deno.test("Calls grow if each of them is slow, or if a quota counts calls", () =
 Deno.test("Results wait for a hung call in a bounded window", () => {
   const faultOf = (row: number) =>
     row === 1 ? Code.DeadlineExceeded : undefined;
-  const job = one(14_000, { recordMs: 1, workers: 4 }, {
-    faultOf,
-    stage: givesUp,
-  });
+  const job = one(
+    14_000,
+    { recordMs: 1, workers: 4 },
+    { faultOf, stage: givesUp },
+  );
   const run = new SlowRun(job).finish();
   checkRows(job, run);
   // The queue of the sink, and the batch that it has just taken.
@@ -334,10 +337,10 @@ for (const fault of ["down", "hangs"] as const) {
   Deno.test(`A replica gets its share again after it has failed and was ${fault === "down" ? fault : "hung"}`, () => {
     const third: Model = { recordMs: 100 };
     const run = new SlowRun(beside(4_500, third, {
-      changes: [[2_000, () => third.fault = fault], [
-        9_000,
-        () => third.fault = undefined,
-      ]],
+      changes: [
+        [2_000, () => third.fault = fault],
+        [9_000, () => third.fault = undefined],
+      ],
     })).finish();
     const last = run.world.callsOf("enrich").slice(-30);
     assert(last.filter(({ instance }) => instance === "enrich-3").length >= 7);

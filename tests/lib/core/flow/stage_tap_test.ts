@@ -42,10 +42,8 @@ Deno.test("StageTap copies only the start of large records, within its bytes", (
   view.bytes.fill(0);
   const { records: [first], skipped } = tap.take(1);
   const payload = first!.record!.payload!;
-  assertEquals([skipped, payload.length, payload[0], first!.wholeBytes], [
-    4n,
-    tailRecordBytesMax,
-    7,
-    100_009,
-  ]);
+  assertEquals(
+    [skipped, payload.length, payload[0], first!.wholeBytes],
+    [4n, tailRecordBytesMax, 7, 100_009],
+  );
 });

@@ -118,9 +118,10 @@ const all = "a b c d e", masked = "A B C D E";
 const situations: Record<string, Situation> = {
   "a mended address gets the records, and no stage gets one twice": {
     away: ["book"],
-    versions: [["in enrich out=book, in mail"], [
-      "in enrich out=book2, in mail",
-    ]],
+    versions: [
+      ["in enrich out=book, in mail"],
+      ["in enrich out=book2, in mail"],
+    ],
     got: { enrich: all, book2: all, mail: all },
   },
   "records stay before a mended transform": {
@@ -160,9 +161,11 @@ const situations: Record<string, Situation> = {
   },
   "a sink that is added first, and replaces another later, misses nothing": {
     away: ["book"],
-    versions: [["in book, in mail"], ["in book, in mail, in book2"], [
-      "in mail, in book2",
-    ]],
+    versions: [
+      ["in book, in mail"],
+      ["in book, in mail, in book2"],
+      ["in mail, in book2"],
+    ],
     got: { book: "", book2: all, mail: all },
   },
   "a sink gets the waiting records of a route that now leads to it": {
@@ -178,25 +181,28 @@ const situations: Record<string, Situation> = {
   },
   "the path of a diamond that has arrived is not taken again": {
     away: ["check"],
-    versions: [["in book, in f=check book"], [
-      "in book, in enrich f=mask book",
-    ]],
+    versions: [
+      ["in book, in f=check book"],
+      ["in book, in enrich f=mask book"],
+    ],
     got: { book: `${all} ${masked}` },
   },
   "a sink gets only the parts that it lacks, behind a new mask": {
     away: ["book c"],
     sent: "abcd ef",
-    versions: [["in split book, split mail"], [
-      "in mask split book, split mail",
-    ]],
+    versions: [
+      ["in split book, split mail"],
+      ["in mask split book, split mail"],
+    ],
     got: { book: "a b C D E F", mail: "a b c d e f" },
   },
   "a sink that has all parts gets none of a mended split": {
     away: ["book"],
     sent: "xb",
-    versions: [["in f=split book, f=split mail"], [
-      "in f=clean book, f=clean mail",
-    ]],
+    versions: [
+      ["in f=split book, f=split mail"],
+      ["in f=clean book, f=clean mail"],
+    ],
     got: { book: "b", mail: "x b" },
   },
   "a part is not taken for another one if their number changes": {

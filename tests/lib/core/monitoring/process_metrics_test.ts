@@ -7,13 +7,16 @@ import {
 Deno.test("ProcessMetrics reports memory, and the longest delay of the last minute to every scraper", () => {
   let nowMs = 0;
   let probe: (() => void) | undefined;
-  const metrics = new ProcessMetrics({
-    soon: () => {},
-    after: (_ms, work) => {
-      probe = work;
-      return () => probe = undefined;
+  const metrics = new ProcessMetrics(
+    {
+      soon: () => {},
+      after: (_ms, work) => {
+        probe = work;
+        return () => probe = undefined;
+      },
     },
-  }, { nowMs: () => nowMs, monotonicMs: () => nowMs });
+    { nowMs: () => nowMs, monotonicMs: () => nowMs },
+  );
   const lag = (): number =>
     [...metrics.metrics()].find(({ name }) => name.includes("lag"))!
       .samples[0]!.value;

@@ -177,9 +177,11 @@ Deno.test(
         outcome,
       );
       server = await startTransform(identityHandlers(), address);
-      const after = await client.processBatch({ records: [recordOf(1n)] }, {}, {
-        retry,
-      });
+      const after = await client.processBatch(
+        { records: [recordOf(1n)] },
+        {},
+        { retry },
+      );
       assertEquals(after.results.length, 1);
     }
     await server[Symbol.asyncDispose]();

@@ -10,8 +10,8 @@ Deno.test("a wait begins when records settle or none is in flight, and again whe
   assertEquals([isDue(0, 1, 0), isDue(50, 1, 0)], [false, false]);
   assertEquals([isDue(79, 1, 1), isDue(80, 1, 1)], [false, true]);
   const joined = { ...doubt, revision: 2 };
-  assertEquals([isDue(80, 0, 1, joined), isDue(110, 0, 1, joined)], [
-    false,
-    true,
-  ]);
+  assertEquals(
+    [isDue(80, 0, 1, joined), isDue(110, 0, 1, joined)],
+    [false, true],
+  );
 });

@@ -16,10 +16,13 @@ const lost = { from: { epoch: 0 }, waitMs: 1 };
 Deno.test("LeftAssignments releases unused assignments, and forgets the leases of an orderly stop", async () => {
   await using cluster = await StateCluster.start(1);
   const { replicated } = cluster.node(1);
-  const holders = [["now"], ["now"], ["stopped"], ["stopped", "other"], [
-    "crashed",
-    "other",
-  ]];
+  const holders = [
+    ["now"],
+    ["now"],
+    ["stopped"],
+    ["stopped", "other"],
+    ["crashed", "other"],
+  ];
   const assignments = holders.map((_, at) =>
     new StoredAssignment(replicated, keyOf(at))
   );

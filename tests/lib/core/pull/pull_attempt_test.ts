@@ -174,10 +174,10 @@ Deno.test("PullAttempt acks a record only when the cluster has the doubt under w
       watch.storedRevision = watch.revision;
       fence.watchesChanged();
     };
-    const fence = new Fence({ id: "a", leftMs: () => Infinity }, {
-      watchFor: () => watch,
-      acksWait: () => world.time.after(5_000, store),
-    });
+    const fence = new Fence(
+      { id: "a", leftMs: () => Infinity },
+      { watchFor: () => watch, acksWait: () => world.time.after(5_000, store) },
+    );
     fence.watches.add(watch);
     return fence;
   });
@@ -189,11 +189,14 @@ Deno.test("PullAttempt keeps a batch that arrives while the readers change", asy
   const world = new FlowWorld();
   await using flow = world.flow;
   world.serve("billing", writesAll);
-  const second = straight({}, {
-    id: "second",
-    stages: [stage("orders", "source"), stage("billing", "sink")],
-    edges: [edge("orders", "billing")],
-  });
+  const second = straight(
+    {},
+    {
+      id: "second",
+      stages: [stage("orders", "source"), stage("billing", "sink")],
+      edges: [edge("orders", "billing")],
+    },
+  );
   const acks = await pull(world, [[order(1)]], () => {
     const release = flow.holdSources();
     world.time.after(1, () => {

@@ -198,13 +198,19 @@ Deno.test("an idle assignment gets no look until its record, its pipeline or a s
   await pulling(cluster, 1, async (supervisor) => {
     await cluster.time.advance(ownershipsLookMs);
     const key = assignmentKey({ sourceId: "ticks", partition: 0 });
-    assertEquals([
-      await looksAfter(() => supervisor.checkpointSaved("other"), 10_000),
-      await looksAfter(() => supervisor.checkpointSaved(key), ownershipsLookMs),
-      // The check of the pulls has one look before it, and one after it.
-      await looksAfter(() => supervisor.servicesChanged(), pullLookMs),
-      await looksAfter(() => supervisor.changed("ticks"), pullLookMs),
-    ], [0, 1, 2, 1]);
+    assertEquals(
+      [
+        await looksAfter(() => supervisor.checkpointSaved("other"), 10_000),
+        await looksAfter(
+          () => supervisor.checkpointSaved(key),
+          ownershipsLookMs,
+        ),
+        // The check of the pulls has one look before it, and one after it.
+        await looksAfter(() => supervisor.servicesChanged(), pullLookMs),
+        await looksAfter(() => supervisor.changed("ticks"), pullLookMs),
+      ],
+      [0, 1, 2, 1],
+    );
   }, () => {
     looks++;
     return [];

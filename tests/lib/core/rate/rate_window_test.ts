@@ -8,10 +8,11 @@ import {
 Deno.test("RateWindow uses each quota and keeps it, with small and large calls", () => {
   for (const rate of [0.01, 1, 1.9, 2.5, 5, 19, 37, 1_000]) {
     for (
-      const [recordsMax, savedMs] of [[1, 0], [7, 0], [
-        Infinity,
-        5_000,
-      ]] as const
+      const [recordsMax, savedMs] of [
+        [1, 0],
+        [7, 0],
+        [Infinity, 5_000],
+      ] as const
     ) {
       const window = new RateWindow(rate), times: number[] = [];
       window.savedMsMax = savedMs;

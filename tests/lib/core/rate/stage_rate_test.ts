@@ -41,10 +41,10 @@ function timed(
 
 Deno.test("a stage uses its rate and keeps it, with quick and slow calls, and has no trouble", () => {
   for (
-    const [kind, service] of [["transform", passesOn], [
-      "lookup",
-      findsAll,
-    ]] as const
+    const [kind, service] of [
+      ["transform", passesOn],
+      ["lookup", findsAll],
+    ] as const
   ) {
     for (const [parallelism, callMs] of [[1, 1], [1, 300], [8, 300]] as const) {
       const world = new FlowWorld();

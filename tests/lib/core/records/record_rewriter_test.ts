@@ -46,9 +46,11 @@ Deno.test("RecordRewriter writes one id, also for a record that had none or two"
   const id = { sourceId: "shop", partition: 3, sequenceNumber: 9 };
   const idempotencyKey = new Uint8Array(200).fill(7);
   const payload = Uint8Array.of(1);
-  const parts = [{ payload }, { id }, {
-    id: { idempotencyKey: Uint8Array.of(2) },
-  }];
+  const parts = [
+    { payload },
+    { id },
+    { id: { idempotencyKey: Uint8Array.of(2) } },
+  ];
   const twice = Uint8Array.from(
     parts.flatMap((part) => [...recordMessage.encode(part)]),
   );

@@ -8,10 +8,10 @@ import {
 Deno.test("an empty answer states no limit", () => {
   for (const { read } of Object.values(questions)) {
     const stated = read(new Uint8Array(0));
-    assertEquals([
-      lowest(stated.recordsMax, stated.callsMax),
-      allowsType(stated, "any"),
-    ], [Infinity, true]);
+    assertEquals(
+      [lowest(stated.recordsMax, stated.callsMax), allowsType(stated, "any")],
+      [Infinity, true],
+    );
   }
 });
 

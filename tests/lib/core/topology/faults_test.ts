@@ -7,10 +7,13 @@ Deno.test("Faults.list() returns each fault with its field, rule and value", () 
   assertEquals([faults.none, faults.list()], [true, []]);
   faults.add("stages[0].id", "must not be empty", "");
   faults.addDescription("stages", "must have a source");
-  assertEquals([faults.none, faults.list()], [false, [
-    { field: "stages[0].id", description: 'must not be empty, found ""' },
-    { field: "stages", description: "must have a source" },
-  ]]);
+  assertEquals(
+    [faults.none, faults.list()],
+    [false, [
+      { field: "stages[0].id", description: 'must not be empty, found ""' },
+      { field: "stages", description: "must have a source" },
+    ]],
+  );
 });
 
 Deno.test("Faults.list() counts the faults above its maximum", () => {

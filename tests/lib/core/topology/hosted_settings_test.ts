@@ -18,11 +18,15 @@ Deno.test("hostedSelection() names the service after its stage, and fills in the
     stageType: StageType.Transform,
     function: { code: "x" },
   });
-  assertEquals([selection?.serviceName, selection?.hosted, fields], [
-    "orders/clean",
-    { kind: "function", code: "x", timeoutMs: 5_000, memoryMib: 256 },
-    [],
-  ]);
+  assertEquals(
+    [selection?.serviceName, selection?.hosted, fields],
+    ["orders/clean", {
+      kind: "function",
+      code: "x",
+      timeoutMs: 5_000,
+      memoryMib: 256,
+    }, []],
+  );
   assertEquals(read(stage("a", "sink")).selection, undefined);
 });
 

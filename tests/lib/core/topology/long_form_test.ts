@@ -23,10 +23,12 @@ Deno.test("longForm() writes out chains and kinds, and leaves the long form as i
     ],
   });
   const { config, faults, writtenAt } = longForm(decodedConfig({
-    stages: [{ id: "a", source: "a" }, { id: "b", lookupService: "b" }, {
-      id: "c",
-      transform: "c",
-    }, { id: "d", sink: "d" }],
+    stages: [
+      { id: "a", source: "a" },
+      { id: "b", lookupService: "b" },
+      { id: "c", transform: "c" },
+      { id: "d", sink: "d" },
+    ],
     edges: [{ fromStage: "a -> b->c -> d" }, edge("x -> y", "d")],
   }));
   assertEquals([config, faults], [long, []]);
@@ -41,10 +43,11 @@ Deno.test("longForm() writes out chains and kinds, and leaves the long form as i
 
 Deno.test("longForm() takes a connector for a sink if an edge leads to it", () => {
   const { config } = longForm(decodedConfig({
-    stages: [{ id: "a", connector: {} }, { id: "b", function: {} }, {
-      id: "c",
-      connector: {},
-    }],
+    stages: [
+      { id: "a", connector: {} },
+      { id: "b", function: {} },
+      { id: "c", connector: {} },
+    ],
     edges: [{ fromStage: "a -> b -> c" }],
   }));
   assertEquals(config.stages.map(({ stageType }) => stageType), [

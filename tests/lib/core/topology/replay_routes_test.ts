@@ -4,9 +4,11 @@ import { Router } from "../../../../lib/core/topology/route.ts";
 import { fanOut, viewOf } from "../../../fixtures/flow/pipelines.ts";
 
 Deno.test("towardGoals keeps a replayed record from the branches that have had it", () => {
-  const pipeline = fanOut([undefined, { recordType: "a" }, {
-    recordType: "b",
-  }]);
+  const pipeline = fanOut([
+    undefined,
+    { recordType: "a" },
+    { recordType: "b" },
+  ]);
   const records = [
     ["a", undefined],
     ["a", "1"],

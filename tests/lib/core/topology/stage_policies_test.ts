@@ -97,11 +97,10 @@ Deno.test("queueSettings() lets a lookup in a database take its whole queue if m
     )[0].batch.recordsMax;
   };
   const { Drop, Error } = LookupMissPolicy;
-  assertEquals([of(Error, true), of(Drop, true), of(Error, false)], [
-    10_000,
-    2_000,
-    2_000,
-  ]);
+  assertEquals(
+    [of(Error, true), of(Drop, true), of(Error, false)],
+    [10_000, 2_000, 2_000],
+  );
 });
 
 Deno.test("retrySettings() raises the maximum backoff to at least the initial one", () => {

@@ -112,13 +112,16 @@ Deno.test("RouteCompiler reports edges to unknown stages, and repeated edges", (
 
 Deno.test("RouteCompiler reports rules without targets, and targets without an edge", () => {
   assertEquals(
-    compile([edge("a", "b")], [
-      rule(1, []),
-      rule(1, ["b", "b"]),
-      rule(1, ["c"]),
-      rule(1, ["nowhere"]),
-      rule(1, ["b", "b", "b", "b", "b"]),
-    ]).faults,
+    compile(
+      [edge("a", "b")],
+      [
+        rule(1, []),
+        rule(1, ["b", "b"]),
+        rule(1, ["c"]),
+        rule(1, ["nowhere"]),
+        rule(1, ["b", "b", "b", "b", "b"]),
+      ],
+    ).faults,
     [
       "stages[0].routing_rules[0].target_stages: must name at least one stage, found none",
       'stages[0].routing_rules[1].target_stages[1]: must be named once in a rule, found "b"',

@@ -82,10 +82,10 @@ Deno.test("SpanExporter retries a few times while the receiver is busy, and neve
       countsOf(exporter).exported + countsOf(exporter).dropped === added
     );
   }
-  assertEquals([countsOf(exporter), statuses], [
-    { exported: 2, dropped: 2 },
-    [],
-  ]);
+  assertEquals(
+    [countsOf(exporter), statuses],
+    [{ exported: 2, dropped: 2 }, []],
+  );
   await exporter.close();
 });
 

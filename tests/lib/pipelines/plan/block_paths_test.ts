@@ -19,13 +19,16 @@ function sends(edges: string, more = "", top = ""): boolean {
 Deno.test("a source sends blocks only if nothing behind it needs a record", () => {
   const buffer =
     'buffer: { jetstream: { servers: ["127.0.0.1:4222"], stream: a } },';
-  assertEquals([
-    sends("in -> out"),
-    sends("in -> f -> out", '{ id: f, function: "(record) => record" },'),
-    sends("in -> out, in -> log", "{ id: log, connector: { log: {} } },"),
-    sends("{ from_stage: in, to_stage: out, condition: { record_type: a } }"),
-    sends("in -> out", "", buffer),
-  ], [true, false, false, false, false]);
+  assertEquals(
+    [
+      sends("in -> out"),
+      sends("in -> f -> out", '{ id: f, function: "(record) => record" },'),
+      sends("in -> out, in -> log", "{ id: log, connector: { log: {} } },"),
+      sends("{ from_stage: in, to_stage: out, condition: { record_type: a } }"),
+      sends("in -> out", "", buffer),
+    ],
+    [true, false, false, false, false],
+  );
 });
 
 Deno.test("the source of a mirror sends blocks only to mirrors that take them", () => {
@@ -40,11 +43,14 @@ Deno.test("the source of a mirror sends blocks only to mirrors that take them", 
       )[0]!.plan,
       "in",
     );
-  assertEquals([
-    sendsTo(`postgres: { ${url}, mirror: true }`),
-    sendsTo(`postgres: { ${url}, table: b }`),
-    sendsTo("sqlite: { path: a.db, mirror: true }"),
-  ], [true, false, false]);
+  assertEquals(
+    [
+      sendsTo(`postgres: { ${url}, mirror: true }`),
+      sendsTo(`postgres: { ${url}, table: b }`),
+      sendsTo("sqlite: { path: a.db, mirror: true }"),
+    ],
+    [true, false, false],
+  );
 });
 
 Deno.test("a source feeds only text if none of its sinks has types", () => {
@@ -58,10 +64,13 @@ Deno.test("a source feeds only text if none of its sinks has types", () => {
     )[0]!;
     return feedsOnlyText(plan, "in");
   };
-  assertEquals([
-    isText("file: { path: c.tsv }"),
-    isText("sqlite: { path: a.db, table: a }"),
-  ], [true, false]);
+  assertEquals(
+    [
+      isText("file: { path: c.tsv }"),
+      isText("sqlite: { path: a.db, table: a }"),
+    ],
+    [true, false],
+  );
 });
 
 Deno.test("a sink of JSON keeps the batches that it has for records", () => {

@@ -33,9 +33,10 @@ Deno.test("two paths change a producer's key if a record can take both", async (
 
 Deno.test("the paths of two rules never collide, and those of one rule do", async () => {
   const ruled = (...target_stages: string[]) => {
-    const routing_rules = [{ condition, target_stages }, {
-      target_stages: ["debit"],
-    }];
+    const routing_rules = [
+      { condition, target_stages },
+      { target_stages: ["debit"] },
+    ];
     return diamond({ orders: { ...orders, routing_rules } });
   };
   await assertDoes("nothing", ruled("credit"));

@@ -77,10 +77,10 @@ Deno.test("keyFaults() refuses the sink of a second pipeline if the sources can 
   for (const refusal of [second(shop, shop), second(hook(1), hook(2))]) {
     assertMatch(refusal, /^stages\[1\].own_keys .* pipeline "q" .* index "x"/);
   }
-  assertEquals([second(file, file), second(shop, { source: "till" })], [
-    "",
-    "",
-  ]);
+  assertEquals(
+    [second(file, file), second(shop, { source: "till" })],
+    ["", ""],
+  );
 });
 
 Deno.test("keyFaults() accepts webhooks with different paths at one target", () => {

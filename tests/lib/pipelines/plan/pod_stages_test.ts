@@ -27,10 +27,10 @@ function lineOf(
       stageType,
       ...stages[at] ?? inPod,
     })),
-    edges: [{ fromStage: "s0", toStage: "s1" }, {
-      fromStage: "s1",
-      toStage: "s2",
-    }],
+    edges: [
+      { fromStage: "s0", toStage: "s1" },
+      { fromStage: "s1", toStage: "s2" },
+    ],
     ...more,
   }));
 }

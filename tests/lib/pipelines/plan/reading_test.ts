@@ -12,11 +12,10 @@ Deno.test("readingOf() has options and facts only for a stage whose own options 
   assertEquals(faults.list().map(({ field }) => field), [
     "stages[0].connector.generate.rate",
   ]);
-  assertEquals([source!.options, source!.facts, service!.facts], [
-    undefined,
-    {},
-    {},
-  ]);
+  assertEquals(
+    [source!.options, source!.facts, service!.facts],
+    [undefined, {}, {}],
+  );
   assertEquals(sink!.facts.uses, { hosts: [], paths: ["out", "out/a.csv"] });
 });
 

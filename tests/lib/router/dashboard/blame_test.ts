@@ -18,10 +18,10 @@ function causes(...queues: Partial<Queue>[]): string {
     callMs: 1,
     ...queues[at],
   }));
-  return causesOf(stages, [{ from: "in", to: "map" }, {
-    from: "map",
-    to: "out",
-  }]).join();
+  return causesOf(stages, [
+    { from: "in", to: "map" },
+    { from: "map", to: "out" },
+  ]).join();
 }
 
 const empty = { waiting: 0, oldestMs: 0 }, young = { oldestMs: 100 };

@@ -83,16 +83,20 @@ Deno.test("overview() counts the tables that a mirror leaves out only until its 
       enabled: true,
     },
   }, signal);
-  await keepReport(replicated, { pipelineId: "p", stageId: "read" }, {
-    heldBytes: 0,
-    tables: [{
-      name: "public.notes",
-      phase: "left out",
-      rowsCopied: 0,
-      rowsEstimated: 0,
-      waitsFor: "a key",
-    }],
-  });
+  await keepReport(
+    replicated,
+    { pipelineId: "p", stageId: "read" },
+    {
+      heldBytes: 0,
+      tables: [{
+        name: "public.notes",
+        phase: "left out",
+        rowsCopied: 0,
+        rowsEstimated: 0,
+        waitsFor: "a key",
+      }],
+    },
+  );
   const survey = new Survey({ state, clock: systemClock, processes: () => [] });
   const shown = async () =>
     (await overview(state, survey, new Query(""))).pipelines.rows
@@ -113,11 +117,10 @@ Deno.test("the view of a renamed pipeline has the new ids", async () => {
   );
   const survey = new Survey({ state, clock: systemClock, processes: () => [] });
   const { graph } = await pipelineView(state, survey, new Query("pipeline=p"));
-  assertEquals([graph.id, graph.stages[0]!.id, graph.edges[0]!.from], [
-    "p",
-    "b",
-    "b",
-  ]);
+  assertEquals(
+    [graph.id, graph.stages[0]!.id, graph.edges[0]!.from],
+    ["p", "b", "b"],
+  );
 });
 
 Deno.test("overview() puts critical pipelines first, then those with warnings, then used, idle and disabled ones", async () => {

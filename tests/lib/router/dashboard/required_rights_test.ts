@@ -23,10 +23,10 @@ Deno.test("each refusal of a right has the command that logs in", () => {
         ConveyorError,
         loginCommand,
       );
-      assertEquals([error.code, error.message.includes("role")], [
-        code,
-        hasTokens,
-      ]);
+      assertEquals(
+        [error.code, error.message.includes("role")],
+        [code, hasTokens],
+      );
     }
   }
 });

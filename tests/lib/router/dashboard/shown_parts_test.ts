@@ -31,10 +31,10 @@ Deno.test("shownPipelines() decides by the present id of a renamed pipeline", ()
     reachOf("shop*", { presentIds: (id) => renamed[id] ?? [] }),
   );
   assertEquals(shown.list(), [list[0]]);
-  assertEquals([shown.get("old"), shown.get("shop-sold")], [
-    list[0],
-    undefined,
-  ]);
+  assertEquals(
+    [shown.get("old"), shown.get("shop-sold")],
+    [list[0], undefined],
+  );
   assertStrictEquals(shownPipelines(all, undefined), all);
 });
 
@@ -89,18 +89,21 @@ Deno.test("shownSurvey() has only the team's letters and warnings, and the sum o
     ],
   };
   const now = { rate: 3, waiting: 3, oldestMs: 2, p50Ms: null, p99Ms: null };
-  assertEquals({ ...shownSurvey(survey, reach) }, {
-    traffic,
-    routers: new Map(),
-    hasAllLetters: false,
-    trend: {
-      now,
-      lags: [{ amount: 3, unit: "bytes" }],
-      points: [{ atMs: 5, ...now }],
+  assertEquals(
+    { ...shownSurvey(survey, reach) },
+    {
+      traffic,
+      routers: new Map(),
+      hasAllLetters: false,
+      trend: {
+        now,
+        lags: [{ amount: 3, unit: "bytes" }],
+        points: [{ atMs: 5, ...now }],
+      },
+      letters: [group("shop")],
+      missing: ["router 2", "sidecar shop-1"],
+      warnings: ["a", "d"],
     },
-    letters: [group("shop")],
-    missing: ["router 2", "sidecar shop-1"],
-    warnings: ["a", "d"],
-  });
+  );
   assertStrictEquals(shownSurvey(survey, undefined), survey);
 });

@@ -198,9 +198,10 @@ for (const how of ["removed", "emptied"]) {
       await Promise.all([world.kill(two), world.remove(one)]);
       if (how === "removed") await world.remove(two);
       wipe(two);
-      assertEquals([await healed(world), [...world.gaps]], [[], [
-        "Router 1 was removed with 2 dead letters",
-      ]]);
+      assertEquals(
+        [await healed(world), [...world.gaps]],
+        [[], ["Router 1 was removed with 2 dead letters"]],
+      );
     },
   );
 }

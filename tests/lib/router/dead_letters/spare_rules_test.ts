@@ -32,10 +32,10 @@ Deno.test("holderStep() adopts a whole lot, and first reports the loss of any ot
     );
   const partial = ["report loss", "report loss", "drop", "adopt", "drop"];
   assertEquals(steps(5), ["adopt", "adopt", "drop", "adopt", "drop"]);
-  assertEquals([steps(4), steps(5, { ...self, storeId: "new" })], [
-    partial,
-    partial,
-  ]);
+  assertEquals(
+    [steps(4), steps(5, { ...self, storeId: "new" })],
+    [partial, partial],
+  );
   assertEquals(steps(undefined), [
     "report loss",
     "report loss",

@@ -142,10 +142,10 @@ Deno.test("a pulled source may restart, but is missing if it stays away", () => 
       cluster.register(id);
       assertEquals(cluster.isMissingAfter(0), false);
       const { index } = cluster;
-      assertEquals([cluster.isMissingAfter(dayMinutes), cluster.index], [
-        false,
-        index,
-      ]);
+      assertEquals(
+        [cluster.isMissingAfter(dayMinutes), cluster.index],
+        [false, index],
+      );
       cluster.deregister(id);
       assertEquals(cluster.isMissingAfter(0), false);
       assertEquals(cluster.isMissingAfter(0.9), false);
@@ -215,10 +215,10 @@ Deno.test("a dead source is missed beside a working one, until it is back, repla
       assertEquals(cluster.isMissingAfter(0), true);
       cluster.register("b", ["pull"], services.b);
       const { index } = cluster;
-      assertEquals([cluster.isMissingAfter(dayMinutes), cluster.index], [
-        true,
-        index,
-      ]);
+      assertEquals(
+        [cluster.isMissingAfter(dayMinutes), cluster.index],
+        [true, index],
+      );
       if (next) cluster.register(next, ["pull"], services.a);
       else cluster.edit();
       assertEquals(cluster.isMissingAfter(0), false);

@@ -50,8 +50,8 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
     columns(({ source }) => source.hasUpdateTime).length > 0 &&
     "ON UPDATE also moves a time that a statement sets to its old value",
     columns(({ source }) =>
-        source.type === "datetime" && source.default === "now"
-      ).length > 0 &&
+      source.type === "datetime" && source.default === "now"
+    ).length > 0 &&
     "the current time is that of the session's time zone there",
   ].filter(Boolean);
   return [

@@ -69,12 +69,14 @@ export function planSchema(schemas: Schemas): SchemaPlan {
       else if (leaveOut.includes(object)) behind.push({ object, reason: "" });
       else if (!table.target.isAdopted) due.push(part);
       else if (!vital.test(object)) lacking.push(object);
-      else {behind.push({
+      else {
+        behind.push({
           object,
           reason: `The application's table lacks it:\n${
             differenceOf(step).statement
           }`,
-        });}
+        });
+      }
     }
     if (table.target.isAdopted) continue;
     const comments = commentSteps(table, schemas.created);

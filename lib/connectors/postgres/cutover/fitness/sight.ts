@@ -9,13 +9,11 @@ export const serverPathSql = `
   from pg_settings where name = 'search_path'`;
 
 /** The first of these wins: the role in this database, the role, the database, all roles. */
-const setting = (name: string, column = "substr(it, strpos(it, '=') + 1)") =>
-  `(
+const setting = (name: string, column = "substr(it, strpos(it, '=') + 1)") => `(
   select ${column} from pg_db_role_setting, unnest(setconfig) it
   where setrole in (r.oid, 0) and setdatabase in (d.oid, 0) and starts_with(it, '${name}=')
   order by setrole = 0, setdatabase = 0 limit 1)`;
-const nameOf = (id: string) =>
-  `(
+const nameOf = (id: string) => `(
   select format('%s.%I', relnamespace::regnamespace, relname) from pg_class where oid = ${id})`;
 /** `test` says whether the login `l` has the right `it`. */
 const rights = (owner: string, names: string, test: string, more = "") => `
@@ -41,19 +39,19 @@ const sightSql = `
         case when r.rolvaliduntil < now() then 'VALID UNTIL ''infinity''' end], null) as locks,
       coalesce(${setting("search_path")}, $2) as path,
       case when ${setting("default_transaction_read_only")}::boolean then ${
-  setting(
-    "default_transaction_read_only",
-    "case setrole when 0 then 'database' else 'role' end",
-  )
-} end as "readOnlyBy",
+        setting(
+          "default_transaction_read_only",
+          "case setrole when 0 then 'database' else 'role' end",
+        )
+      } end as "readOnlyBy",
       pg_has_role(a.oid, 'usage')
         and pg_has_role(a.oid, case when current_setting('server_version_num')::int < 160000 then 'member' else 'set' end)
         and (a.oid = datdba or current_setting('is_superuser') = 'off') as "isHeir"
     from d, pg_roles r, pg_roles a
     where r.rolname in (select json_array_elements_text($1::text::json))
       and a.oid = coalesce((select oid from pg_roles where rolname = ${
-  setting("role")
-}), r.oid)
+        setting("role")
+      }), r.oid)
   ),
   n as (select * from pg_namespace where nspname !~ '^(pg_|(information_schema|conveyor)$)'),
   uses as (
@@ -66,28 +64,28 @@ const sightSql = `
   calls as (
     select attrelid as id, jsonb_agg(distinct jsonb_build_object('schema', schema, 'name', name,
       'sequence', ${
-  nameOf("seqrelid")
-})) as calls from (${callsSql}) found group by attrelid
+        nameOf("seqrelid")
+      })) as calls from (${callsSql}) found group by attrelid
   ),
   things as (
     select 1 as place, to_jsonb(t) as thing from (
       select 'database' as kind, datname as schema, datname as name, quote_ident(datname) as sql,
         ${
-  rights(
-    "datdba",
-    "'{CONNECT}'",
-    "has_database_privilege(l.name, d.oid, it)",
-  )
-} from d) t
+          rights(
+            "datdba",
+            "'{CONNECT}'",
+            "has_database_privilege(l.name, d.oid, it)",
+          )
+        } from d) t
     union all select 2, to_jsonb(t) from (
       select 'schema' as kind, nspname as schema, nspname as name, quote_ident(nspname) as sql,
         ${
-  rights(
-    "nspowner",
-    "'{USAGE,CREATE}'",
-    "has_schema_privilege(l.id, n.oid, it)",
-  )
-} from n) t
+          rights(
+            "nspowner",
+            "'{USAGE,CREATE}'",
+            "has_schema_privilege(l.id, n.oid, it)",
+          )
+        } from n) t
     union all select case relkind when 'S' then 4 else 3 end, to_jsonb(t) - 'relkind' from (
       select relkind, case relkind when 'S' then 'sequence' when 'v' then 'view' when 'm' then 'materialized view'
           else 'table' end as kind,
@@ -99,33 +97,37 @@ const sightSql = `
         (select min(case deptype when 'i' then 'identity' else 'serial' end) from pg_depend
           where relkind = 'S' and classid = 'pg_class'::regclass and objid = c.oid and deptype in ('a', 'i')) as tie,
         ${
-  rights(
-    "relowner",
-    "(case relkind when 'S' then '{USAGE}' else '{SELECT,INSERT,UPDATE,DELETE}' end)",
-    "case relkind when 'S' then has_sequence_privilege(l.id, c.oid, 'usage, update') else has_table_privilege(l.id, c.oid, it) end",
-    rowsSql,
-  )
-}
+          rights(
+            "relowner",
+            "(case relkind when 'S' then '{USAGE}' else '{SELECT,INSERT,UPDATE,DELETE}' end)",
+            "case relkind when 'S' then has_sequence_privilege(l.id, c.oid, 'usage, update') else has_table_privilege(l.id, c.oid, it) end",
+            rowsSql,
+          )
+        }
       from pg_class c join n on n.oid = relnamespace left join uses on uses.id = c.oid left join calls on calls.id = c.oid
       where relkind in ('r', 'p', 'v', 'm', 'S') and ${
-  isOwn("pg_class", "c.oid")
-}) t
+        isOwn("pg_class", "c.oid")
+      }) t
     union all select 5, to_jsonb(t) from (
       select 'routine' as kind, nspname as schema, proname as name, p.oid::regprocedure::text as sql,
         ${
-  rights("proowner", "'{EXECUTE}'", "has_function_privilege(l.id, p.oid, it)")
-}
+          rights(
+            "proowner",
+            "'{EXECUTE}'",
+            "has_function_privilege(l.id, p.oid, it)",
+          )
+        }
       from pg_proc p join n on n.oid = pronamespace where not prosecdef and ${
-  isOwn("pg_proc", "p.oid")
-}) t
+        isOwn("pg_proc", "p.oid")
+      }) t
     union all select 6, to_jsonb(t) from (
       select 'type' as kind, nspname as schema, typname as name, format('%I.%I', nspname, typname) as sql,
         ${
-  rights("typowner", "'{USAGE}'", "has_type_privilege(l.id, y.oid, it)")
-}
+          rights("typowner", "'{USAGE}'", "has_type_privilege(l.id, y.oid, it)")
+        }
       from pg_type y join n on n.oid = typnamespace where typtype in ('e', 'd') and ${
-  isOwn("pg_type", "y.oid")
-}) t
+        isOwn("pg_type", "y.oid")
+      }) t
   )
   select current_database() as database, current_user as user, current_setting('is_superuser')::boolean as "isSuperuser",
     (select coalesce(json_agg(l order by name), '[]') from logins l) as logins,

@@ -79,10 +79,14 @@ async function onlySheet(
   if (visible.length === 1) {
     const sheets = namesOf(filled.filter(({ isHidden }) => isHidden));
     out.keepFile();
-    out.warn("Hidden sheets are left out", { sheets }, {
-      kind: "left_out",
-      advice: [ofSource("To choose a sheet, set", "sheet")],
-    });
+    out.warn(
+      "Hidden sheets are left out",
+      { sheets },
+      {
+        kind: "left_out",
+        advice: [ofSource("To choose a sheet, set", "sheet")],
+      },
+    );
     return visible;
   }
   const choices = visible.length > 0 ? visible : filled;

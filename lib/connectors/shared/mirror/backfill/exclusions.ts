@@ -197,10 +197,10 @@ function heldNow(
   tables: readonly Table[],
   letters: LetterCase | undefined,
 ): Held[] {
-  const isHeld = excluderOf({ [pattern]: { held: before, peers: [] } }, {
-    exclude_columns: [pattern],
-    letters,
-  });
+  const isHeld = excluderOf(
+    { [pattern]: { held: before, peers: [] } },
+    { exclude_columns: [pattern], letters },
+  );
   const all = new Map(before.map((it) => [`${it.id}/${it.column.number}`, it]));
   const highest = newestOf(tables);
   for (const table of tables) {

@@ -147,9 +147,8 @@ export function planMigration(
     steps.some((step) =>
       step.kind === "new key" || step.kind === "retype" && !step.keepsValues ||
       step.kind === "add column" && moves.has(step.column[0])
-    ) || before.kept.some(({ id }) =>
-      now.partitions.some((it) => it.id === id)
-    );
+    ) ||
+    before.kept.some(({ id }) => now.partitions.some((it) => it.id === id));
   return {
     steps: [...steps, ...leaving],
     after: { ...now, leftovers, ...parts, unchecked },

@@ -214,12 +214,16 @@ export class Connection {
 
   /** Answers a call that never opens with RESOURCE_EXHAUSTED. A bare reset would not tell its client why. */
   refuseId(id: number, reason: string): void {
-    this.#sendHeaders({ id }, {
-      ":status": 200,
-      "content-type": "application/grpc",
-      "grpc-status": "8",
-      "grpc-message": reason,
-    }, true);
+    this.#sendHeaders(
+      { id },
+      {
+        ":status": 200,
+        "content-type": "application/grpc",
+        "grpc-status": "8",
+        "grpc-message": reason,
+      },
+      true,
+    );
     this.resetId(id, errorCodes.noError);
   }
 

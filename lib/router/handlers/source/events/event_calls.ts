@@ -52,14 +52,17 @@ export class EventCalls {
   constructor(parts: EventCallsParts) {
     const { flow, producerId, partition } = parts;
     this.#parts = parts;
-    this.#session = flow.openSource({
-      acked: (batch) => this.#acked(batch),
-      readable: () => this.#updateSoon(),
-      hasDrawnKeys: (id) => this.#calls.get(id)?.batch.hasOwnKeys === false,
-      hasLeft: (id) => !this.#calls.has(id),
-      granted: () => {},
-      pressed: () => {},
-    }, { producerId, isUnary: true });
+    this.#session = flow.openSource(
+      {
+        acked: (batch) => this.#acked(batch),
+        readable: () => this.#updateSoon(),
+        hasDrawnKeys: (id) => this.#calls.get(id)?.batch.hasOwnKeys === false,
+        hasLeft: (id) => !this.#calls.has(id),
+        granted: () => {},
+        pressed: () => {},
+      },
+      { producerId, isUnary: true },
+    );
     this.#session.traits = { freshPartition: partition };
   }
 

@@ -158,15 +158,21 @@ Deno.test("a client takes the name conveyor only from its own authority, and a s
       .then((channel) => channel.close().then(() => true), () => false);
   };
   const toSidecar = { [wantedServer]: "sidecar" };
-  assertEquals([
-    await accepts(ours, "conveyor"),
-    await accepts(ours, "conveyor-sidecar", toSidecar),
-  ], [true, true]);
-  assertEquals([
-    await accepts(ours, "conveyor-sidecar"),
-    await accepts(ours, "conveyor-operator", toSidecar),
-    await accepts(other, "conveyor"),
-  ], [false, false, false]);
+  assertEquals(
+    [
+      await accepts(ours, "conveyor"),
+      await accepts(ours, "conveyor-sidecar", toSidecar),
+    ],
+    [true, true],
+  );
+  assertEquals(
+    [
+      await accepts(ours, "conveyor-sidecar"),
+      await accepts(ours, "conveyor-operator", toSidecar),
+      await accepts(other, "conveyor"),
+    ],
+    [false, false, false],
+  );
 });
 
 Deno.test("the command sends the token of ./access only over TLS", () =>

@@ -35,10 +35,13 @@ Deno.test("advice keeps a path that begins with a dash from becoming a flag", ()
 
 Deno.test("the ways out of a gap name the data directory", () => {
   const run = runWith({ "data-dir": "my state" });
-  assertEquals([onDirectory("my state", recopyWayOut("p")), ...gapSteps(run)], [
-    "To copy the tables again, run: conveyor recopy p --data-dir 'my state'",
-    "To accept the loss: conveyor gaps accept p --data-dir 'my state'",
-  ]);
+  assertEquals(
+    [onDirectory("my state", recopyWayOut("p")), ...gapSteps(run)],
+    [
+      "To copy the tables again, run: conveyor recopy p --data-dir 'my state'",
+      "To accept the loss: conveyor gaps accept p --data-dir 'my state'",
+    ],
+  );
 });
 
 Deno.test("advice names the folder and the variables of the run", () => {

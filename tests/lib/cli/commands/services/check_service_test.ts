@@ -90,23 +90,24 @@ const lookupOf = (result: object): Service => (server) =>
 
 const startOf = ({ start }: PullRequest) => start[0]?.nextSequence ?? 1n;
 /** A source of four batches with five records each. */
-const source = (
-  numberOf: (request: PullRequest, at: bigint) => bigint,
-  ownId?: string,
-): Service =>
-(server) =>
-  server.add(sourceService, {
-    async *pullRecords(request) {
-      const sourceId = ownId ?? request.sourceId;
-      for (let at = 0n; at < 20n; at += 5n) {
-        yield {
-          records: [0n, 1n, 2n, 3n, 4n].map((more) => ({
-            id: { sourceId, sequenceNumber: numberOf(request, at + more) },
-          })),
-        };
-      }
-    },
-  });
+const source =
+  (
+    numberOf: (request: PullRequest, at: bigint) => bigint,
+    ownId?: string,
+  ): Service =>
+  (server) =>
+    server.add(sourceService, {
+      async *pullRecords(request) {
+        const sourceId = ownId ?? request.sourceId;
+        for (let at = 0n; at < 20n; at += 5n) {
+          yield {
+            records: [0n, 1n, 2n, 3n, 4n].map((more) => ({
+              id: { sourceId, sequenceNumber: numberOf(request, at + more) },
+            })),
+          };
+        }
+      },
+    });
 
 async function checked(service: Service, flags = "", env = {}) {
   const server = service(new RpcServer({}, () => {}));
@@ -405,10 +406,10 @@ Deno.test("check-service sends the samples of a file, with the flags of push", (
         },
       });
     await checked(service, `-f ${folder}/a.csv --metadata zip=7 --name towns`);
-    assertEquals([...seen], [
-      'towns 7 {"city":"Oslo"}',
-      "towns 7 check-service: no JSON",
-    ]);
+    assertEquals(
+      [...seen],
+      ['towns 7 {"city":"Oslo"}', "towns 7 check-service: no JSON"],
+    );
   }));
 
 Deno.test("check-service never sends the token of the routers", async () => {

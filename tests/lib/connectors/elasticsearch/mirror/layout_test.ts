@@ -42,9 +42,13 @@ Deno.test("mappingOf() adds a subfield for a new type once, and leaves the user'
 
 Deno.test("keepsField() follows the patterns of _source", () => {
   assertEquals(
-    [{}, { excludes: ["b.dy", "vector"] }, { includes: ["id", "b*"] }, {
-      excludes: ["bo*"],
-    }, { includes: ["id"] }]
+    [
+      {},
+      { excludes: ["b.dy", "vector"] },
+      { includes: ["id", "b*"] },
+      { excludes: ["bo*"] },
+      { includes: ["id"] },
+    ]
       .map((source) => keepsField(source, "body")),
     [true, true, true, false, false],
   );

@@ -14,10 +14,10 @@ Deno.test("stampOf() reads the stored form, and no other text", () => {
   for (const text of [undefined, position, `${position}:1f:a0:0`]) {
     assertEquals(stampOf(text), undefined);
   }
-  assertEquals([positionIn("1f", stamp), positionIn("2f", stamp)], [
-    position,
-    "",
-  ]);
+  assertEquals(
+    [positionIn("1f", stamp), positionIn("2f", stamp)],
+    [position, ""],
+  );
 });
 
 Deno.test("checksumOf() stays as topics have stored it", () => {

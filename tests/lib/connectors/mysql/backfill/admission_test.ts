@@ -20,18 +20,21 @@ Deno.test("an excluded column stays excluded through renames, until its entry is
   assertEquals([source.step("people id name x"), source.queued], [[], []]);
   source.rules = { ...source.rules, exclude_columns: undefined };
   source.step("people id name x");
-  assertEquals([source.sent("people id name x"), source.queued], ["id name x", [
-    1,
-  ]]);
+  assertEquals(
+    [source.sent("people id name x"), source.queued],
+    ["id name x", [
+      1,
+    ]],
+  );
 });
 
 Deno.test("a table waits if a swap may have renamed an excluded column", () => {
   const source = guarded().run("rename table users to _old, _new to users");
   assertEquals(source.sent("users id name x"), undefined);
-  assertEquals([source.step("users id name x"), source.queued], [
-    ["shop.users"],
-    [],
-  ]);
+  assertEquals(
+    [source.step("users id name x"), source.queued],
+    [["shop.users"], []],
+  );
 });
 
 Deno.test("a table of exclude waits if it gets a new name", () => {
@@ -75,9 +78,9 @@ Deno.test("a table waits that may have got excluded values with a partition", ()
       assertEquals(source.step(...tables), ["shop.sales"]);
     }
     source.rules = { ...source.rules, exclude_columns: ["*.card"] };
-    assertEquals([source.step(...tables), source.sent("sales id card")], [
-      [],
-      "id",
-    ]);
+    assertEquals(
+      [source.step(...tables), source.sent("sales id card")],
+      [[], "id"],
+    );
   }
 });

@@ -17,17 +17,16 @@ function chunkOf(...rows: string[][]): Chunk {
 }
 
 Deno.test("a chunk has JSON, counts zero dates, and loses the rows that have changed", () => {
-  const chunk = chunkOf(["2026-01-02 03:04:00.00", "1"], [
-    "2026-00-02 03:04:00.00",
-    "2",
-  ]);
+  const chunk = chunkOf(
+    ["2026-01-02 03:04:00.00", "1"],
+    ["2026-00-02 03:04:00.00", "2"],
+  );
   const out = new ByteWriter();
   chunk.drop(new TextEncoder().encode('{"k":2}'));
-  assertEquals([chunk.moveTo(1), chunk.moveTo(0), chunk.changed], [
-    "dropped",
-    "present",
-    [1, 0],
-  ]);
+  assertEquals(
+    [chunk.moveTo(1), chunk.moveTo(0), chunk.changed],
+    ["dropped", "present", [1, 0]],
+  );
   chunk.writeAfter(out);
   assertEquals(
     new TextDecoder().decode(out.written),
@@ -38,9 +37,8 @@ Deno.test("a chunk has JSON, counts zero dates, and loses the rows that have cha
 Deno.test("arrange() answers each key in its order", () => {
   const chunk = chunkOf(["2026-01-02 03:04:00.00", "1"]);
   chunk.arrange(['{"k":5}', '{"k":1}']);
-  assertEquals([chunk.moveTo(0), chunk.keyAt(0), chunk.moveTo(1)], [
-    "absent",
-    '{"k":5}',
-    "present",
-  ]);
+  assertEquals(
+    [chunk.moveTo(0), chunk.keyAt(0), chunk.moveTo(1)],
+    ["absent", '{"k":5}', "present"],
+  );
 });

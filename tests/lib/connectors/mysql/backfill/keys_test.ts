@@ -7,10 +7,10 @@ import { column } from "./shapes.ts";
 
 Deno.test("behind() compares an enum by its number, and a text by its collation", () => {
   assertEquals(
-    behind([[column("enum('z','b','a')"), "a"], [column("char(2)"), "b"]], [
-      "1",
-      "27",
-    ]),
+    behind(
+      [[column("enum('z','b','a')"), "a"], [column("char(2)"), "b"]],
+      ["1", "27"],
+    ),
     "a in (2,3) or a = 1 and (b > _latin1 x'27' collate latin1_bin)",
   );
 });

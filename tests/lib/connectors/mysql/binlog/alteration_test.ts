@@ -50,13 +50,16 @@ Deno.test("alterationOf() finds renames, and the values of new columns", () => {
     of(
       "alter table t rename column a to \`b c\`, drop d, add e int not null default -7, add column f varchar(9) default 'x, y' after e, add g date",
     ).columns,
-    [{ from: "a", to: "b c" }, { from: "d" }, { to: "e", fill: "-7" }, {
-      to: "f",
-      fill: "x, y",
-    }, { to: "g" }],
+    [
+      { from: "a", to: "b c" },
+      { from: "d" },
+      { to: "e", fill: "-7" },
+      { to: "f", fill: "x, y" },
+      { to: "g" },
+    ],
   );
-  assertEquals(of("rename table t to old.\`t.1\`").moves, [[{
-    schema: "shop",
-    name: "t",
-  }, { schema: "old", name: "t.1" }]]);
+  assertEquals(of("rename table t to old.\`t.1\`").moves, [[
+    { schema: "shop", name: "t" },
+    { schema: "old", name: "t.1" },
+  ]]);
 });

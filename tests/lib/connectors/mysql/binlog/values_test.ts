@@ -6,10 +6,13 @@ import {
 import { valueFormOf } from "../../../../../lib/connectors/mysql/binlog/values.ts";
 import { ByteWriter } from "../../../../../lib/core/records/byte_writer.ts";
 
-const sizes = new Map([[Type.Tiny, 1], [Type.Short, 2], [Type.Int24, 3], [
-  Type.Long,
-  4,
-], [Type.LongLong, 8]]);
+const sizes = new Map([
+  [Type.Tiny, 1],
+  [Type.Short, 2],
+  [Type.Int24, 3],
+  [Type.Long, 4],
+  [Type.LongLong, 8],
+]);
 
 Deno.test("valueFormOf() writes the extremes of each integer, with and without a sign", () => {
   for (const [type, size] of sizes) {

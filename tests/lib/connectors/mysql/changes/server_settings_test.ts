@@ -30,9 +30,10 @@ Deno.test("versionFault() refuses the versions that log no names of columns", ()
 Deno.test("binlogWarnings() knows what a retention means at each provider", () => {
   const warning = (seconds: number, more = {}, rdsHours?: string | null) =>
     binlogWarnings(
-      serverOf({ binlog_expire_logs_seconds: `${seconds}`, ...more }, {
-        rdsHours,
-      }),
+      serverOf(
+        { binlog_expire_logs_seconds: `${seconds}`, ...more },
+        { rdsHours },
+      ),
     ).join();
   const azure = { aad_auth_only: "OFF" }, rds = { basedir: "/rdsdbbin/mysql/" };
   for (

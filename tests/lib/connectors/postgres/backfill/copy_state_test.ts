@@ -21,10 +21,10 @@ Deno.test("follow() forgets a missing table, and leaves an unsettled one as it i
 Deno.test("follow() restarts a running copy at a rename, but not at a new column", () => {
   const state = { ...copied([marks]), running: running.running };
   const queueAt = (names: string) => follow(state, [tableOf(names)], {}).queue;
-  assertEquals([queueAt("key name"), queueAt("id name note")], [
-    [{ table: 7 }],
-    [],
-  ]);
+  assertEquals(
+    [queueAt("key name"), queueAt("id name note")],
+    [[{ table: 7 }], []],
+  );
 });
 
 Deno.test("withDetails() lets a migration cost a copy if the pipeline was deleted meanwhile", () => {

@@ -39,19 +39,22 @@ Deno.test("partitioningOf() gives the values of bounds as records have them", ()
 });
 
 Deno.test("partitioningOf() names no rows of a hash, a default or a range of texts", () => {
-  assertEquals([
-    rowsOf(
-      node(1, null, "hash"),
-      node(2, "FOR VALUES WITH (modulus 2, remainder 0)"),
-    ),
-    rowsOf(
-      node(1, null, "list"),
-      node(2, "DEFAULT", "list"),
-      node(3, "FOR VALUES IN (1)"),
-    ),
-    rowsOf(
-      node(1, null, "range", 25),
-      node(2, "FOR VALUES FROM ('a') TO ('b')"),
-    ),
-  ], [undefined, undefined, undefined]);
+  assertEquals(
+    [
+      rowsOf(
+        node(1, null, "hash"),
+        node(2, "FOR VALUES WITH (modulus 2, remainder 0)"),
+      ),
+      rowsOf(
+        node(1, null, "list"),
+        node(2, "DEFAULT", "list"),
+        node(3, "FOR VALUES IN (1)"),
+      ),
+      rowsOf(
+        node(1, null, "range", 25),
+        node(2, "FOR VALUES FROM ('a') TO ('b')"),
+      ),
+    ],
+    [undefined, undefined, undefined],
+  );
 });

@@ -33,10 +33,13 @@ Deno.test("lateKey() gives a partitioned table its key after its partitions", ()
     definition: "FOREIGN KEY (id) REFERENCES u",
     leaves: ["p"],
   });
-  assertEquals([...statements, ...undo!, ...validation!], [
-    "ALTER TABLE p ADD CONSTRAINT k FOREIGN KEY (id) REFERENCES u NOT VALID",
-    "ALTER TABLE p DROP CONSTRAINT k",
-    "ALTER TABLE IF EXISTS p VALIDATE CONSTRAINT k",
-    "ALTER TABLE IF EXISTS t ADD CONSTRAINT k FOREIGN KEY (id) REFERENCES u",
-  ]);
+  assertEquals(
+    [...statements, ...undo!, ...validation!],
+    [
+      "ALTER TABLE p ADD CONSTRAINT k FOREIGN KEY (id) REFERENCES u NOT VALID",
+      "ALTER TABLE p DROP CONSTRAINT k",
+      "ALTER TABLE IF EXISTS p VALIDATE CONSTRAINT k",
+      "ALTER TABLE IF EXISTS t ADD CONSTRAINT k FOREIGN KEY (id) REFERENCES u",
+    ],
+  );
 });

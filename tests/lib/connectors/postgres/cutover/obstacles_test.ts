@@ -16,9 +16,12 @@ Deno.test("obstaclesOf() names missing rights, and the tables of other mirrors",
     user: "writer",
     owner: "writer",
     mirror: "shop/copy",
-    roles: new Map([["writer", { isUsable: true }], ["app", {
-      isUsable: false,
-    }]]),
+    roles: new Map([
+      ["writer", { isUsable: true }],
+      ["app", {
+        isUsable: false,
+      }],
+    ]),
     claims: [{ key: "table public.t", mirror: "other/copy" }],
   });
   assertEquals(obstacles.map(({ object, statement }) => statement ?? object), [

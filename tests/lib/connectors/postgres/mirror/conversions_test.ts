@@ -53,34 +53,41 @@ Deno.test("conversionOf() takes only the values that stay", () => {
     taken: string[],
     refused: string[],
   ][] = [
-    ["double precision", "numeric(4,2)", ["-99.99", "1e-02", "1e+01", "0"], [
-      "100",
-      "1e-03",
-      "1e+02",
-    ]],
+    [
+      "double precision",
+      "numeric(4,2)",
+      ["-99.99", "1e-02", "1e+01", "0"],
+      ["100", "1e-03", "1e+02"],
+    ],
     ["numeric", "numeric(2,-2)", ["9900", "0.00"], ["150", "10000"]],
     ["bigint", "real", ["16777216"], ["16777217"]],
     ["bigint", "double precision", ["9007199254740992"], ["9007199254740993"]],
     ["double precision", "real", ["NaN", "3.4e+38"], ["1e+39", "1e-50"]],
-    ["numeric(20,0)", "bigint", ["9223372036854775807"], [
-      "9223372036854775808",
-    ]],
+    [
+      "numeric(20,0)",
+      "bigint",
+      ["9223372036854775807"],
+      ["9223372036854775808"],
+    ],
     ["character(4)", "character(2)", ["ab  "], ["abc "]],
-    ["json", "jsonb", ['{"a:":["\\":",{"a:":1}],"\\\\":"\\\\u0000"}', "1"], [
-      '[{"a":1,"\\u0061":1}]',
-      '"\\u0000"',
-      "",
-    ]],
+    [
+      "json",
+      "jsonb",
+      ['{"a:":["\\":",{"a:":1}],"\\\\":"\\\\u0000"}', "1"],
+      ['[{"a":1,"\\u0061":1}]', '"\\u0000"', ""],
+    ],
     [
       "timestamp with time zone",
       local,
       ["0001-01-01T00:00:00Z BC", "infinity"],
       [],
     ],
-    ["text", "timestamp with time zone", ["2026-01-02 03:04:05"], [
-      "2026-01-02 03:04:05+02",
-      "now",
-    ]],
+    [
+      "text",
+      "timestamp with time zone",
+      ["2026-01-02 03:04:05"],
+      ["2026-01-02 03:04:05+02", "now"],
+    ],
     ["interval", "interval(1)", ["P1DT0.5S", "P1Y"], ["PT0.55S"]],
     ["interval", "interval day", [], ["PT1H"]],
     ["text[]", "character varying(2)[]", ['[0:1]={"\\"a",NULL}'], ['{"ab "}']],

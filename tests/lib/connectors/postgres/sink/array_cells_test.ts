@@ -26,10 +26,10 @@ Deno.test("linesFor() gives braces to plain arrays alone, and leaves the block a
       1,
       3,
     );
-    const lines = linesFor(block, [{ isArray: false, output }, {
-      isArray: true,
-      output,
-    }]);
+    const lines = linesFor(block, [
+      { isArray: false, output },
+      { isArray: true, output },
+    ]);
     const textWith = (last: string) => `["ü"]\t\\N\n["ü"]\t${last}\n`;
     assertEquals(
       lines && decoder.decode(lines),

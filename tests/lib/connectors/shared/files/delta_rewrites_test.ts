@@ -76,10 +76,10 @@ for (const [name, [steps, rows, waits]] of Object.entries(expiries)) {
   Deno.test(`an expired commit of a Delta table neither hides nor makes a gap: ${name}`, () =>
     inFolder(async (folder) => {
       const table = new DeltaFolder(folder);
-      assertEquals([await table.play(steps), table.gaps], [
-        rows,
-        waits ? ["stop Commits "] : [],
-      ]);
+      assertEquals(
+        [await table.play(steps), table.gaps],
+        [rows, waits ? ["stop Commits "] : []],
+      );
       assertEquals([await table.read(), table.gaps], ["", []]);
     }));
 }

@@ -26,12 +26,10 @@ Deno.test("Lake gives a column the type that holds all its folders", () => {
     [["1.10", "2"], ["1.10", "2"]],
     [["99999999999999999999"], ["99999999999999999999"]],
     [["true", "false"], [true, false]],
-    [["a%20b%2Fc+%C3%A9%3D%25", "5%", "%FF", ""], [
-      "a b/c+é=%",
-      "5%",
-      "%FF",
-      "",
-    ]],
+    [
+      ["a%20b%2Fc+%C3%A9%3D%25", "5%", "%FF", ""],
+      ["a b/c+é=%", "5%", "%FF", ""],
+    ],
     [["DE", "NULL"], ["DE", null]],
     [["DE", "NULL", hive], ["DE", "NULL", null]],
     [['"%5C'], ['"\\']],
@@ -78,11 +76,10 @@ Deno.test("Leftovers finds the tables by their logs", () => {
   leftovers.add(".hoodie");
   leftovers.add(`b/c/metadata/00001-${uuid}.metadata.json`);
   leftovers.add("d/_SUCCESS");
-  assertEquals([...leftovers.tables], [
-    ["a/", "Delta Lake"],
-    ["", "Hudi"],
-    ["b/c/", "Iceberg"],
-  ]);
+  assertEquals(
+    [...leftovers.tables],
+    [["a/", "Delta Lake"], ["", "Hudi"], ["b/c/", "Iceberg"]],
+  );
 });
 
 function faultOf(lake: Lake): string {

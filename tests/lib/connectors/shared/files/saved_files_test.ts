@@ -46,10 +46,10 @@ Deno.test("format: auto reads a table under any name", async () => {
       }, `${name} ${body}`);
     }
   }
-  const typed = await read({ a: csv.replace("A", "") }, {
-    ...auto,
-    types: "infer",
-  });
+  const typed = await read(
+    { a: csv.replace("A", "") },
+    { ...auto, types: "infer" },
+  );
   assertEquals(typed.rows, ['{"id":1,"name":"Zoë"}']);
 });
 
@@ -70,10 +70,10 @@ Deno.test("format: auto leaves logs and prose as lines", async () => {
 
 Deno.test("format: auto guesses no encoding, and names the option", async () => {
   for (
-    const [saved, encoding] of [["latin1", "windows-1252"], [
-      "utf16le",
-      "utf-16le",
-    ]]
+    const [saved, encoding] of [
+      ["latin1", "windows-1252"],
+      ["utf16le", "utf-16le"],
+    ]
   ) {
     for (const name of ["a.csv", "a.json"]) {
       const files = {

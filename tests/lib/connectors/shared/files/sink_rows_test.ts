@@ -105,10 +105,11 @@ Deno.test("SinkRows takes the announced fields only if they describe the records
       isDirect: () => Promise.resolve(isDirect),
       recopy: () => Promise.resolve([]),
     };
-    const { head } = await new SinkRows("csv", {
-      encoding: "utf-8",
-      escape_formulas: true,
-    }, { ...cluster.stage("out"), feed })
+    const { head } = await new SinkRows(
+      "csv",
+      { encoding: "utf-8", escape_formulas: true },
+      { ...cluster.stage("out"), feed },
+    )
       .forBatch(
         batchOf(
           rows.map((row) => ({ payload: new TextEncoder().encode(row) })),

@@ -107,16 +107,16 @@ Deno.test("avro has these bytes for these values", async () => {
   ];
   for (const [type, json, bytes] of cases) {
     const { encode, decode } = await codec(type);
-    assertEquals([encode(json).toString("hex"), decode(hex(bytes))], [
-      bytes,
-      json,
-    ]);
+    assertEquals(
+      [encode(json).toString("hex"), decode(hex(bytes))],
+      [bytes, json],
+    );
   }
   const bare = await codecOf(schema("bytes"), { isFramed: true });
-  assertEquals([bare.encode('"AP8="'), bare.decode(hex("00ff"))], [
-    hex("00ff"),
-    '"AP8="',
-  ]);
+  assertEquals(
+    [bare.encode('"AP8="'), bare.decode(hex("00ff"))],
+    [hex("00ff"), '"AP8="'],
+  );
   const list = await codec({ type: "array", items: "long" });
   assertEquals(list.decode(hex("010206023600")), "[3,27]");
 });
@@ -264,9 +264,12 @@ Deno.test("avro gives a message the form of the reader's schema", async () => {
     '{"id":1,"kind":"X","text":"é","price":-0.01,"none":null}',
   );
   for (
-    const [fields, words] of [[{ more: "int" }, '"more" is missing'], [{
-      old: "string",
-    }, '"old" has the type int']] as const
+    const [fields, words] of [
+      [{ more: "int" }, '"more" is missing'],
+      [{
+        old: "string",
+      }, '"old" has the type int'],
+    ] as const
   ) {
     const other = await codec(writer, record("R", fields));
     assertThrows(() => other.decode(bytes), Misfit, words);
@@ -276,11 +279,12 @@ Deno.test("avro gives a message the form of the reader's schema", async () => {
 Deno.test("avro uses a default only if the field is missing", async () => {
   // Debezium has registered such defaults, which are not valid.
   const { encode } = await codec(
-    record("R", {}, { name: "a", type: "int", default: "x" }, {
-      name: "b",
-      type: "int",
-      default: 3,
-    }),
+    record(
+      "R",
+      {},
+      { name: "a", type: "int", default: "x" },
+      { name: "b", type: "int", default: 3 },
+    ),
   );
   assertEquals(encode('{"a":1}'), hex("0206"));
   assertThrows(() => encode("{}"), Misfit, "no valid default");

@@ -21,11 +21,12 @@ function inferring(): RowList {
 
 Deno.test("a reader that continues in the middle infers the types of the whole run", () => {
   const read = (from?: Position) => {
-    return rowsOf("csv", bytes, {}, {
-      rows: inferring(),
-      from,
-      chunkBytes: typeSampleBytes,
-    });
+    return rowsOf(
+      "csv",
+      bytes,
+      {},
+      { rows: inferring(), from, chunkBytes: typeSampleBytes },
+    );
   };
   const all = read(), texts = all.map(shown);
   assert(all[389]!.end.byte > typeSampleBytes);

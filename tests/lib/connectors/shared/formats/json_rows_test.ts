@@ -109,8 +109,8 @@ Deno.test("JsonRows limits a record, but not an array", () => {
   assertEquals(rowsOf("json", document, { records_at: "a" }).length, 9);
   const [large, next] = rowsOf("json", document);
   assertMatch(large!.fault!, /at most 8388608 bytes.*records_at/);
-  assertEquals([large!.payload.length, shown(next!)], [
-    lineBytesMax,
-    '{"a":[]}',
-  ]);
+  assertEquals(
+    [large!.payload.length, shown(next!)],
+    [lineBytesMax, '{"a":[]}'],
+  );
 });

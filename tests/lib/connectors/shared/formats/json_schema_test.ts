@@ -7,10 +7,13 @@ import {
 } from "../../../../fixtures/formats/schema_samples.ts";
 
 Deno.test("JSON Schema follows a reference, also beside the id of its schema", async () => {
-  const roots = [{}, {
-    $schema: "https://json-schema.org/draft/2020-12/schema",
-    $id: "https://example.com/a/order.json",
-  }];
+  const roots = [
+    {},
+    {
+      $schema: "https://json-schema.org/draft/2020-12/schema",
+      $id: "https://example.com/a/order.json",
+    },
+  ];
   for (const root of roots) {
     const text = JSON.stringify({
       ...root,
@@ -110,11 +113,11 @@ Deno.test("JSON Schema tells a long number from its neighbours", async () => {
     ['"exclusiveMinimum":0', ["1e-400"], ["0", "-0.0"]],
     ['"maximum":1', ["1", "1.00000000000000000"], ["1.00000000000000001"]],
     [`"const":${id}`, [id, `${id}.0`], [low, `"${id}"`]],
-    [`"enum":[1,{"a":[${id}],"b":1}]`, ["1e0", `{"b":1.0,"a":[${id}]}`], [
-      "1.00000000000000001",
-      `{"a":[${low}],"b":1}`,
-      '{"valueOf":1}',
-    ]],
+    [
+      `"enum":[1,{"a":[${id}],"b":1}]`,
+      ["1e0", `{"b":1.0,"a":[${id}]}`],
+      ["1.00000000000000001", `{"a":[${low}],"b":1}`, '{"valueOf":1}'],
+    ],
     ['"type":"integer"', [id, "1.0", "1e400"], [`${id}.5`, "1e-400"]],
     [`"maxLength":${id},"minLength":1`, ['"a"'], ['""']],
   ] as [string, string[], string[]][];
@@ -180,9 +183,11 @@ Deno.test("JSON Schema takes what OpenAPI and other languages write", async () =
   await assertVerdicts({ nullable: true, allOf: [text] }, ['"a"'], ["null"]);
   await assertVerdicts({ ...text, nullable: true }, ["null"], ["1"]);
   await assertVerdicts({ type: "null", nullable: false }, ["null"], ["1"]);
-  await assertVerdicts({ $schema: draft2020, id: "a", ...text }, ['"a"'], [
-    "1",
-  ]);
+  await assertVerdicts(
+    { $schema: draft2020, id: "a", ...text },
+    ['"a"'],
+    ["1"],
+  );
   await assertVerdicts({ items: { $async: true, ...text } }, ["[]"], ["[1]"]);
   await assertVerdicts({ items: { enum: [] } }, ["[]"], ["[null]"]);
   await assertVerdicts({ pattern: "^(?!x)[a\\-z]\\_$" }, ['"-_"'], ['"b_"']);

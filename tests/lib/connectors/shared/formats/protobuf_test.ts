@@ -51,10 +51,10 @@ Deno.test("protobuf has these bytes for these values", async () => {
   for (const [type, value, bytes] of cases) {
     const { encode, decode } = await codec(`${type} a = 1;`),
       json = `{"a":${value}}`;
-    assertEquals([encode(json).toString("hex"), decode(hex(bytes))], [
-      bytes,
-      json,
-    ]);
+    assertEquals(
+      [encode(json).toString("hex"), decode(hex(bytes))],
+      [bytes, json],
+    );
   }
 });
 
@@ -230,11 +230,10 @@ Deno.test("protobuf gives Any and FieldMask as fields or unpacked, and takes bot
     const json = `{"a":${fields},"m":{"paths":["ship_to.city","id"]}}`;
     const other = `{"a":${unpacked},"m":"shipTo.city,id"}`;
     const bytes = plain.encode(json);
-    assertEquals([
-      plain.decode(bytes),
-      unpacking.decode(bytes),
-      plain.encode(other),
-    ], [json, other, bytes]);
+    assertEquals(
+      [plain.decode(bytes), unpacking.decode(bytes), plain.encode(other)],
+      [json, other, bytes],
+    );
   }
   assertThrows(
     () => plain.encode('{"a":{"@type":"t/X"}}'),
@@ -248,10 +247,10 @@ Deno.test("protobuf keeps an extension, and a number that a closed enum lacks", 
     "package p; message M { optional E e = 1; extensions 2 to 9; } enum E { X = 0; } extend M { optional int32 more = 2; }",
     'syntax = "proto2";',
   ));
-  assertEquals([decode(hex("")), decode(hex("1007"))], [
-    '{"e":null}',
-    '{"e":null,"[p.more]":7}',
-  ]);
+  assertEquals(
+    [decode(hex("")), decode(hex("1007"))],
+    ['{"e":null}', '{"e":null,"[p.more]":7}'],
+  );
   assertEquals(encode('{"[p.more]":7}'), hex("1007"));
   assertEquals(encode(decode(hex("0805"))), hex("0805"));
 });

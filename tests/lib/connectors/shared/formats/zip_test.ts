@@ -52,10 +52,10 @@ Deno.test("a zip resumes after any row", async () => {
   const large = zipOf({ "a.csv": `a,b\n${lines.join("")}` });
   const all = await zipRows(large);
   const rest = await zipRows(large, {}, all.rows[59_000]!.end);
-  assertEquals([all.rows.length, rest.texts], [
-    60_000,
-    all.texts.slice(59_001),
-  ]);
+  assertEquals(
+    [all.rows.length, rest.texts],
+    [60_000, all.texts.slice(59_001)],
+  );
 });
 
 Deno.test("a zip applies the options to its members", async () => {

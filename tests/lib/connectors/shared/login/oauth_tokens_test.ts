@@ -47,10 +47,10 @@ Deno.test("OAuthTokens renews before the expiry, and keeps a valid token while t
   assertEquals([await at(0), await at(799_999)], ["token-1", "token-1"]);
   await until(async () => await at(800_000) === "token-2");
   server.answer = () => new Response("", { status: 500 });
-  assertEquals([await at(1_600_000), await at(1_600_001)], [
-    "token-2",
-    "token-2",
-  ]);
+  assertEquals(
+    [await at(1_600_000), await at(1_600_001)],
+    ["token-2", "token-2"],
+  );
   await until(() => server.requests.length === 3);
   await rejection(at(1_800_000), Code.Unavailable);
   server.answer = server.expiresIn = undefined;

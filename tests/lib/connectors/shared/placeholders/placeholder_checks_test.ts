@@ -69,27 +69,30 @@ Deno.test("an option without placeholders refuses them", () => {
 });
 
 Deno.test("braces that are no placeholder stay", () => {
-  assertEquals([
-    faultsOf("file", {
-      path:
-        "a{b}/50%/5%YoY/100%done/a%2Fb/${env:DIR:-x}/{{json.${env:F}}}.jsonl",
-    }),
-    faultsOf("file", { path: "{{cookiecutter.name}}/a.csv" }, "source"),
-    faultsOf("redis", { url: "redis://127.0.0.1", stream: "{key}orders" }),
-    faultsOf("clickhouse", {
-      url,
-      table: "t",
-      username: "a",
-      password: "{{b}}",
-    }),
-    faultsOf(
-      "sqlite",
-      { path: "a", query: "select '{{a},{b}}', '{{a}}', $1" },
-      "lookup",
-    ),
-    faultsOf("generate", { template: '{"a":{"b":{{n}}}}' }, "source"),
-    faultsOf("file", { path: "{{a}}-%Y.jsonl" }, "sink", new Faults(true)),
-  ], ["", "", "", "", "", "", ""]);
+  assertEquals(
+    [
+      faultsOf("file", {
+        path:
+          "a{b}/50%/5%YoY/100%done/a%2Fb/${env:DIR:-x}/{{json.${env:F}}}.jsonl",
+      }),
+      faultsOf("file", { path: "{{cookiecutter.name}}/a.csv" }, "source"),
+      faultsOf("redis", { url: "redis://127.0.0.1", stream: "{key}orders" }),
+      faultsOf("clickhouse", {
+        url,
+        table: "t",
+        username: "a",
+        password: "{{b}}",
+      }),
+      faultsOf(
+        "sqlite",
+        { path: "a", query: "select '{{a},{b}}', '{{a}}', $1" },
+        "lookup",
+      ),
+      faultsOf("generate", { template: '{"a":{"b":{{n}}}}' }, "source"),
+      faultsOf("file", { path: "{{a}}-%Y.jsonl" }, "sink", new Faults(true)),
+    ],
+    ["", "", "", "", "", "", ""],
+  );
 });
 
 Deno.test("file refuses a template that leads upwards, or hides its merges", () => {

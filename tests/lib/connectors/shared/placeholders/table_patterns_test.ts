@@ -33,10 +33,13 @@ Deno.test("a quoted star is no pattern, and a broken pattern has no parts", () =
 Deno.test("matcherOf() can keep or ignore the case of letters, and then takes backticks", () => {
   const matches = (pattern: string, letters: "exact" | "any") =>
     matcherOf([pattern], letters)("Shop", 'a.`"b');
-  assertEquals([
-    matches("Shop.*", "exact"),
-    matches("shop.*", "exact"),
-    matches("shop.*", "any"),
-    matches('`a.``"b`', "exact"),
-  ], [true, false, true, true]);
+  assertEquals(
+    [
+      matches("Shop.*", "exact"),
+      matches("shop.*", "exact"),
+      matches("shop.*", "any"),
+      matches('`a.``"b`', "exact"),
+    ],
+    [true, false, true, true],
+  );
 });

@@ -74,10 +74,15 @@ Deno.test("withTargets() keeps the order of each target, and gives each failure 
   lists.missing.add("c");
   await using sink = await openSink(lists.driver, "{{json.to}}");
   const results = await sink.write(
-    rowsOf(["a", 1], ["b", 2], ["c", 3], ["b", -4], ["", 5], ["a", 6], [
-      "b",
-      7,
-    ]),
+    rowsOf(
+      ["a", 1],
+      ["b", 2],
+      ["c", 3],
+      ["b", -4],
+      ["", 5],
+      ["a", 6],
+      ["b", 7],
+    ),
   );
   assertEquals(results.map((each) => each.replace(/^\w*Error: /, "")), [
     "ok",

@@ -35,9 +35,10 @@ for (const type of schemaTypes) {
     await using mock = new MockRegistry();
     const registry = { url: mock.url };
     for (
-      const [written, read] of [[{ registry }, { registry }], [{}, {
-        value_schema: choice,
-      }]]
+      const [written, read] of [
+        [{ registry }, { registry }],
+        [{}, { value_schema: choice }],
+      ]
     ) {
       const topic = new Topic();
       await using sink = await topic.open({ ...written, value_schema: choice });
@@ -63,11 +64,11 @@ Deno.test("a source follows the schema of each message, or gives all the form of
   const records = await topic.read({ registry });
   assertEquals(
     records.map((each) => [textOf(each.payload), each.recordType, each.cursor]),
-    [['{"a":1}', "Order", "0"], ['{"a":2,"b":3}', "Order", "1"], [
-      '{"a":0}',
-      "own",
-      "2",
-    ]],
+    [
+      ['{"a":1}', "Order", "0"],
+      ['{"a":2,"b":3}', "Order", "1"],
+      ['{"a":0}', "own", "2"],
+    ],
   );
   assertEquals(mock.requests.filter((each) => each.includes("ids")), [
     "GET /schemas/ids/1",
@@ -125,17 +126,17 @@ Deno.test("a message that cannot be decoded is unreadable, and keeps its bytes",
   cases.forEach(([{ key, payload }, words], i) => {
     const found = records[i]!;
     assertEquals(found.recordType, unreadableType);
-    assertEquals([[...found.key!], [...found.payload!]], [[...key!], [
-      ...payload!,
-    ]]);
+    assertEquals(
+      [[...found.key!], [...found.payload!]],
+      [[...key!], [...payload!]],
+    );
     assertMatch(found.metadata!.error!, words);
   });
   const last = records.at(-1)!;
-  assertEquals([textOf(last.key), textOf(last.payload), last.recordType], [
-    "k",
-    "",
-    "",
-  ]);
+  assertEquals(
+    [textOf(last.key), textOf(last.payload), last.recordType],
+    ["k", "", ""],
+  );
 });
 
 Deno.test("records wait while the registry is down, refuses the login, or is no registry", async () => {
@@ -331,10 +332,10 @@ Deno.test("a source warns once of a field that its Protobuf schema lacks", async
     await sink.write(payloads);
     assertEquals(await topic.payloads(old), Array(2).fill('{"item":{"a":1}}'));
     assertMatch(topic.warnings.pop()!, /not in the Protobuf schema/);
-    assertEquals([await topic.payloads(current), topic.warnings], [
-      payloads,
-      [],
-    ]);
+    assertEquals(
+      [await topic.payloads(current), topic.warnings],
+      [payloads, []],
+    );
   }
 });
 

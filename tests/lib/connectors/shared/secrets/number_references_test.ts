@@ -21,10 +21,11 @@ const name = "${env:A}";
 
 Deno.test("withNumbers() puts values into numbers and times, and leaves texts alone", () => {
   const codes = [name, "${env:B}", "${file:c}", "404"];
-  const secrets = new Map([[name, "500"], ["${env:B}", "5x"], [
-    "${file:c}",
-    name,
-  ]]);
+  const secrets = new Map([
+    [name, "500"],
+    ["${env:B}", "5x"],
+    ["${file:c}", name],
+  ]);
   assertEquals(withNumbers({ name, codes, poll: `${name}ms` }, type, secrets), {
     name,
     codes: [500, "5x", "", "404"],

@@ -6,14 +6,14 @@ import {
 
 Deno.test("withSecrets() keeps a secret inside of its text, and does not resolve it again", () => {
   const json = '{"a":["x ${env:A}"],"${env:KEY}":"${file:/b}"}';
-  assertEquals(referencesIn(json).map(({ kind, name }) => [kind, name]), [[
-    "env",
-    "A",
-  ], ["file", "/b"]]);
-  const secrets = new Map([["${env:A}", '"],$& ${file:/b}'], [
-    "${file:/b}",
-    "b",
-  ]]);
+  assertEquals(referencesIn(json).map(({ kind, name }) => [kind, name]), [
+    ["env", "A"],
+    ["file", "/b"],
+  ]);
+  const secrets = new Map([
+    ["${env:A}", '"],$& ${file:/b}'],
+    ["${file:/b}", "b"],
+  ]);
   assertEquals(withSecrets(json, secrets), {
     a: ['x "],$& ${file:/b}'],
     "${env:KEY}": "b",

@@ -57,11 +57,13 @@ function warningsOf({ warnings, rounded }: Rows): number {
 Deno.test("A record among many of its layout gives the same row and warnings as alone", () => {
   const random = seededRandom(1), encoder = new TextEncoder();
   const value = () => values[Math.floor(random() * values.length)];
-  const layouts = [names, ["id", "note"], ["id", "note", "note"], [
-    "id",
-    "Note",
-    "other",
-  ], names];
+  const layouts = [
+    names,
+    ["id", "note"],
+    ["id", "note", "note"],
+    ["id", "Note", "other"],
+    names,
+  ];
   const records = layouts.flatMap((fields) =>
     Array.from({ length: 250 }, () => ({
       payload: encoder.encode(

@@ -45,8 +45,8 @@ Deno.test("draftTableSql() drops the foreign keys and the ids, and keeps all els
       words,
     );
   }
-  assertEquals([definitionsOf(table).length, resolvesConflicts(table)], [
-    4,
-    false,
-  ]);
+  assertEquals(
+    [definitionsOf(table).length, resolvesConflicts(table)],
+    [4, false],
+  );
 });

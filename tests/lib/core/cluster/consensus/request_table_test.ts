@@ -48,13 +48,13 @@ Deno.test("RequestTable keeps dropping the oldest answers, also after it was emp
 Deno.test("RequestTable takes under 16 MiB when it is full of answers that share their blocks with other messages", async () => {
   const script = `
     import { RequestTable } from "${
-    import.meta.resolve(
-      "../../../../../lib/core/cluster/consensus/request_table.ts",
-    )
-  }";
+      import.meta.resolve(
+        "../../../../../lib/core/cluster/consensus/request_table.ts",
+      )
+    }";
     import { WireWriter } from "${
-    import.meta.resolve("../../../../../proto/wire_writer.ts")
-  }";
+      import.meta.resolve("../../../../../proto/wire_writer.ts")
+    }";
     const used = () => {
       gc();
       gc();

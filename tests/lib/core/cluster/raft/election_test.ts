@@ -19,12 +19,10 @@ Deno.test("campaign() starts a new term, votes for itself and asks all others (5
   const { node } = network.start(1, storageWith([1, 2, 3], log([1, 2])));
   assertEquals(node.campaign(), undefined);
   const { role, term, vote, lead } = node.status();
-  assertEquals({ role, term, vote, lead }, {
-    role: "candidate",
-    term: 3,
-    vote: 1,
-    lead: 0,
-  });
+  assertEquals(
+    { role, term, vote, lead },
+    { role: "candidate", term: 3, vote: 1, lead: 0 },
+  );
   network.process(1);
   assertEquals(network.said(), [
     "1->2 MsgVote Term:3 Log:2/2",
@@ -48,11 +46,10 @@ Deno.test("campaign() with preVote asks before it starts the new term", () => {
   const network = RaftNetwork.of([1, 2, 3], { preVote: true });
   network.node(1).campaign();
   const { role, term, vote } = network.node(1).status();
-  assertEquals({ role, term, vote }, {
-    role: "preCandidate",
-    term: 0,
-    vote: 0,
-  });
+  assertEquals(
+    { role, term, vote },
+    { role: "preCandidate", term: 0, vote: 0 },
+  );
   const ready = network.process(1);
   assertEquals(ready.hardState, undefined, "nothing to remember");
   assertEquals(network.said(), [
@@ -278,10 +275,12 @@ Deno.test("a split vote is resolved when one candidate starts first (5.2)", () =
 });
 
 for (
-  const given of [{}, { preVote: true }, { checkQuorum: true }, {
-    preVote: true,
-    checkQuorum: true,
-  }] as Partial<Config>[]
+  const given of [
+    {},
+    { preVote: true },
+    { checkQuorum: true },
+    { preVote: true, checkQuorum: true },
+  ] as Partial<Config>[]
 ) {
   const options = Object.keys(given).join(" and ") || "neither option";
   Deno.test(`leaders change and terms rise, with ${options}`, () => {

@@ -101,11 +101,10 @@ Deno.test("Progress.becomeProbe() continues after a snapshot that may be install
   const one = progress(1);
   one.becomeSnapshot(10);
   one.becomeProbe();
-  assertEquals([one.match, one.next, one.status(2).pendingSnapshot], [
-    1,
-    11,
-    0,
-  ]);
+  assertEquals(
+    [one.match, one.next, one.status(2).pendingSnapshot],
+    [1, 11, 0],
+  );
 });
 
 Deno.test("Progress.becomeProbe() continues after an ack past the snapshot", () => {

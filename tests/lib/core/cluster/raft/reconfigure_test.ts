@@ -48,9 +48,12 @@ for (const [name, steps, after] of changesMade) {
     network.stabilize();
     const { voters, learners } = network.node(1).status();
     for (const id of [...voters, ...learners]) {
-      assertEquals([shown(network, id), network.peer(id).state], [after, [
-        "x",
-      ]]);
+      assertEquals(
+        [shown(network, id), network.peer(id).state],
+        [after, [
+          "x",
+        ]],
+      );
     }
   });
 }

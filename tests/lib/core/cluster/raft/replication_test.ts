@@ -246,9 +246,11 @@ Deno.test("a leader keeps waiting after an ack that its log cannot continue from
 });
 
 Deno.test("a leader sends no snapshot to a member that does not answer", () => {
-  const network = RaftNetwork.of([1, 2], { checkQuorum: true }, {
-    learners: [3],
-  });
+  const network = RaftNetwork.of(
+    [1, 2],
+    { checkQuorum: true },
+    { learners: [3] },
+  );
   network.elect(1);
   network.propose(1, "a");
   network.stabilize(1, 2);

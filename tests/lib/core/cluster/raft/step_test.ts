@@ -53,12 +53,10 @@ for (const role of roles) {
     const [, { node }] = inRole(role);
     node.step(message("MsgApp", 2, 1, 5));
     const { role: now, term, lead, vote } = node.status();
-    assertEquals({ now, term, lead, vote }, {
-      now: "follower",
-      term: 5,
-      lead: 2,
-      vote: 0,
-    });
+    assertEquals(
+      { now, term, lead, vote },
+      { now: "follower", term: 5, lead: 2, vote: 0 },
+    );
   });
 
   Deno.test(`step() ignores an earlier term on a ${role} (5.1)`, () => {
@@ -290,12 +288,10 @@ Deno.test("tick() with checkQuorum makes a leader without a quorum step down", (
   assertEquals(network.node(1).status().role, "leader", "they were heard from");
   network.tick(1, 3);
   const { role, term, lead, vote } = network.node(1).status();
-  assertEquals({ role, term, lead, vote }, {
-    role: "follower",
-    term: 1,
-    lead: 0,
-    vote: 1,
-  });
+  assertEquals(
+    { role, term, lead, vote },
+    { role: "follower", term: 1, lead: 0, vote: 1 },
+  );
 });
 
 Deno.test("tick() with checkQuorum keeps a leader that one of two others answers", () => {

@@ -42,12 +42,10 @@ Deno.test("Tracker.change() probes a new member, and counts it as active", () =>
   const one = tracker([1]);
   one.change(members([1], [2]), 9);
   const { match, next, learner, recentActive } = one.get(2)!;
-  assertEquals({ match, next, learner, recentActive }, {
-    match: 0,
-    next: 9,
-    learner: true,
-    recentActive: true,
-  });
+  assertEquals(
+    { match, next, learner, recentActive },
+    { match: 0, next: 9, learner: true, recentActive: true },
+  );
 });
 
 Deno.test("Tracker.change() forgets removed members", () => {

@@ -16,11 +16,10 @@ Deno.test("hashText() and hashPair() never change, because all nodes must agree"
     ["", "a", "orders", "ä😀"].map(hashText),
     [2872998923, 2448022055, 3502484104, 977963732],
   );
-  assertEquals([hashPair(0, 0), hashPair(1, 2), hashPair(2, 1)], [
-    0,
-    1769966577,
-    2420174149,
-  ]);
+  assertEquals(
+    [hashPair(0, 0), hashPair(1, 2), hashPair(2, 1)],
+    [0, 1769966577, 2420174149],
+  );
 });
 
 Deno.test("chooseByRendezvous() spreads keys evenly", () => {

@@ -9,9 +9,11 @@ import { ServiceType } from "../../../../../proto/messages/common.ts";
 import { withPods } from "../../../../fixtures/state/pods.ts";
 
 Deno.test("isSelected() applies labels and groups to the services of pods", () => {
-  const { state } = withPods([{}], [{ traits: { labels: { region: "eu" } } }], [
-    { traits: { groupIds: ["g"] } },
-  ]);
+  const { state } = withPods(
+    [{}],
+    [{ traits: { labels: { region: "eu" } } }],
+    [{ traits: { groupIds: ["g"] } }],
+  );
   const selected = (groupId: string, ...labels: [string, string][]) =>
     routerListings(state).map((each) =>
       isSelected({ serviceName: "store", groupId, labels }, each)

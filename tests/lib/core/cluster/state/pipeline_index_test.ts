@@ -18,11 +18,10 @@ Deno.test("PipelineIndex follows each change, and reads only the changed pipelin
   });
   machine.run({ createPipeline: pipeline("b", 1, 1, 2) });
   machine.run({ createPipeline: pipeline("a", 2) });
-  assertEquals([found("1"), found("1", "2"), index().count("1")], [
-    "b",
-    "a,b",
-    2,
-  ]);
+  assertEquals(
+    [found("1"), found("1", "2"), index().count("1")],
+    ["b", "a,b", 2],
+  );
   assertEquals(read.splice(0), ["a", "b"]);
 
   machine.run({ updatePipeline: pipeline("b", 3) });

@@ -93,12 +93,10 @@ Deno.test("a pipeline is cut over until it is enabled again", () => {
     machine.run({ setPipelineEnabled: { pipelineId, enabled, isCutOver } });
     return machine.state.pipelines.get(pipelineId)?.isCutOver;
   };
-  assertEquals([after(false, true), after(false), after(true), after(false)], [
-    true,
-    true,
-    undefined,
-    undefined,
-  ]);
+  assertEquals(
+    [after(false, true), after(false), after(true), after(false)],
+    [true, true, undefined, undefined],
+  );
 });
 
 Deno.test("Pipelines.setEnabled() changes nothing if the pipeline is already in that state", () => {

@@ -105,10 +105,10 @@ Deno.test("Watermarks refuse invalid times", () => {
     at(0n, 1_000_000_000),
   ];
   for (const each of bad) {
-    const watermarks = [{ sourceId: "a", ...at(1n) }, {
-      sourceId: "a",
-      ...each,
-    }];
+    const watermarks = [
+      { sourceId: "a", ...at(1n) },
+      { sourceId: "a", ...each },
+    ];
     const refusal = machine.refused({ raiseWatermarks: { watermarks } });
     assertEquals(refusal.code, Code.InvalidArgument);
     assertEquals(refusal.field, "watermark.timestamp");

@@ -8,11 +8,10 @@ Deno.test("writeFailed() says how to solve a full disk", () => {
     error.message,
     "Cannot write to the store: database or disk is full; free some space on it; whether it was written is unknown",
   );
-  assertEquals([error.fault, error.cause, error.needsOperator], [
-    "writeFailed",
-    full,
-    false,
-  ]);
+  assertEquals(
+    [error.fault, error.cause, error.needsOperator],
+    ["writeFailed", full, false],
+  );
   assertEquals(
     writeFailed("the dead letters", new Error("disk I/O error")).message,
     "Cannot write to the dead letters: disk I/O error; whether it was written is unknown",

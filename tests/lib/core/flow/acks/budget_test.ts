@@ -21,17 +21,17 @@ const bounds = {
 Deno.test("Budget returns the room of a source, and the used part of its limit", () => {
   const budget = new Budget(bounds);
   const account = new SourceAccount("a");
-  assertEquals([budget.recordRoom(account), budget.byteRoom(account)], [
-    30,
-    400,
-  ]);
+  assertEquals(
+    [budget.recordRoom(account), budget.byteRoom(account)],
+    [30, 400],
+  );
   assertEquals(budget.fraction(account), 0);
   budget.addRecords(account, 15);
   budget.addBytes(account, 100);
-  assertEquals([budget.recordRoom(account), budget.byteRoom(account)], [
-    15,
-    300,
-  ]);
+  assertEquals(
+    [budget.recordRoom(account), budget.byteRoom(account)],
+    [15, 300],
+  );
   assertEquals(budget.fraction(account), 0.5);
   budget.addBytes(account, 260);
   assertEquals(budget.fraction(account), 0.9);
@@ -75,12 +75,10 @@ Deno.test("Budget lets a source with nothing in flight exceed its own limit, but
   const budget = new Budget(bounds);
   const account = new SourceAccount("a");
   const fits = (bytes: number): boolean => budget.fits(account, bytes);
-  assertEquals([fits(400), fits(401), fits(1_000), fits(1_001)], [
-    true,
-    true,
-    true,
-    false,
-  ]);
+  assertEquals(
+    [fits(400), fits(401), fits(1_000), fits(1_001)],
+    [true, true, true, false],
+  );
   budget.addOutputs(new SourceAccount("b"), 100);
   assertEquals([fits(900), fits(901)], [true, false]);
   budget.addRecords(account, 1);

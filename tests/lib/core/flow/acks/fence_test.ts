@@ -89,11 +89,10 @@ Deno.test("Flow withdraws the records of a closed fence from queues, calls and r
     107,
   ]);
   assertEquals(kept.source.outcomes(), Array(4).fill("Accepted"));
-  assertEquals([moved.source.acks, moved.fence.records, world.letters], [
-    [],
-    0,
-    [],
-  ]);
+  assertEquals(
+    [moved.source.acks, moved.fence.records, world.letters],
+    [[], 0, []],
+  );
   assertEquals([...world.committed], [["orders/1", 107n]]);
   assertEquals(world.flow.inFlight.bytes, 0);
   await world.flow.close();

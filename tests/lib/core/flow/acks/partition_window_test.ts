@@ -428,9 +428,9 @@ Deno.test("PartitionWindow keeps the offset below many refused records while cop
       assert(Number(setup.window.offset) < open, `${say}: ${open}`);
     }
     setup.window.giveUp({ first: 1n, last: BigInt(top) });
-    assertEquals([setup.window.offset, setup.window.hold], [
-      BigInt(top),
-      undefined,
-    ]);
+    assertEquals(
+      [setup.window.offset, setup.window.hold],
+      [BigInt(top), undefined],
+    );
   }
 });

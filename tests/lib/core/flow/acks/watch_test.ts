@@ -2,18 +2,25 @@ import { assertEquals } from "@std/assert";
 import { repaired } from "../../../../fixtures/flow/repaired.ts";
 
 Deno.test("a repair has the newest record of each key that has changed, in their order", async () => {
-  const { sink } = await repaired([["a"], ["b"], ["c"], ["a"], ["b"], ["a"], [
-    "",
-  ], [""]]);
+  const { sink } = await repaired([
+    ["a"],
+    ["b"],
+    ["c"],
+    ["a"],
+    ["b"],
+    ["a"],
+    [""],
+    [""],
+  ]);
   assertEquals(sink, [5, 6]);
 });
 
 Deno.test("a repair has the newest record of each type, because two tables can share a key", async () => {
-  const { sink } = await repaired([["1", "", "a"], ["1", "", "a"], [
-    "1",
-    "",
-    "b",
-  ]]);
+  const { sink } = await repaired([
+    ["1", "", "a"],
+    ["1", "", "a"],
+    ["1", "", "b"],
+  ]);
   assertEquals(sink, [2, 3]);
 });
 

@@ -36,21 +36,26 @@ Deno.test("Flow.find() knows the place of a record at every moment", () => {
   world.flow.setPipeline(through("transform", batches(10), batches(10)));
   world.source().push(orders(1, 3));
   for (
-    const other of [{ partition: 1 }, { sourceId: "x" }, {
-      sequenceNumber: 2n ** 32n + 1n,
-    }]
+    const other of [
+      { partition: 1 },
+      { sourceId: "x" },
+      { sequenceNumber: 2n ** 32n + 1n },
+    ]
   ) {
     assertEquals(where(world, other), "");
   }
   const seen = new Set<string>();
   assert(world.time.runUntil(() => seen.add(where(world)).has("Settled")));
-  assertEquals([...seen], [
-    "Queued enrich",
-    "Processing enrich",
-    "Queued archive",
-    "Processing archive",
-    "Settled",
-  ]);
+  assertEquals(
+    [...seen],
+    [
+      "Queued enrich",
+      "Processing enrich",
+      "Queued archive",
+      "Processing archive",
+      "Settled",
+    ],
+  );
 });
 
 Deno.test("Flow.find() says since when and why a record waits, and knows records that settled behind it", () => {

@@ -12,9 +12,11 @@ function viewWith(...records: object[]): RecordView {
 
 Deno.test("outputs of a database's delete stay deletes, unless they have another type", () => {
   const recordType = "s.t.delete", batch = new LaneBatch();
-  const inputs = viewWith({ recordType, metadata: { "mysql.gtid": "7" } }, {
-    recordType,
-  }, {});
+  const inputs = viewWith(
+    { recordType, metadata: { "mysql.gtid": "7" } },
+    { recordType },
+    {},
+  );
   batch.addBuffer(new RecordBuffer({}, inputs, new Uint32Array(3), 0));
   batch.addRange("all", 0, 3);
   assertEquals(KeptRemovals.of(batch, Uint32Array.of(2)), undefined);
@@ -27,9 +29,11 @@ Deno.test("outputs of a database's delete stay deletes, unless they have another
     [0, 1, 2, 3].map((
       i,
     ) => [outputs.recordTypes[i], outputs.metadataValue(i, "mysql.gtid")]),
-    [[recordType, "7"], [recordType, "7"], ["marked", undefined], [
-      "",
-      undefined,
-    ]],
+    [
+      [recordType, "7"],
+      [recordType, "7"],
+      ["marked", undefined],
+      ["", undefined],
+    ],
   );
 });

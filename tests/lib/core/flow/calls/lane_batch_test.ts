@@ -70,11 +70,10 @@ Deno.test("LaneBatch.clear() releases the buffers and removes the failures", () 
   assertEquals(releases.buffers, []);
   batch.clear();
   assertEquals(releases.buffers, [buffer]);
-  assertEquals([batch.count, batch.failures.size, batch.firstFailureMs.size], [
-    0,
-    0,
-    0,
-  ]);
+  assertEquals(
+    [batch.count, batch.failures.size, batch.firstFailureMs.size],
+    [0, 0, 0],
+  );
 });
 
 Deno.test("LaneBatch keeps its records when it grows, and is empty when it is reused", () => {
@@ -119,11 +118,10 @@ Deno.test("LaneBatch.setAll() sets the status of the given positions", () => {
   batch.addBuffer(bufferOf(recordsOf(1, 2, 3)));
   batch.addRange("all", 0, 3);
   batch.setAll(Uint32Array.of(0, 2), RecordStatus.Done);
-  assertEquals([...batch.statuses.subarray(0, 3)], [
-    RecordStatus.Done,
-    RecordStatus.Open,
-    RecordStatus.Done,
-  ]);
+  assertEquals(
+    [...batch.statuses.subarray(0, 3)],
+    [RecordStatus.Done, RecordStatus.Open, RecordStatus.Done],
+  );
 });
 
 /** A batch with this number of records, in slots from 1 on. */
@@ -299,11 +297,10 @@ Deno.test("LaneBatch.failOpen() fails the records without a result", () => {
   const batch = batchOf(3);
   batch.setOutputs(1, 0, 0);
   batch.failOpen(Uint32Array.of(0, 1), { code: "DATA_LOSS", message: "none" });
-  assertEquals([...batch.statuses.subarray(0, 3)], [
-    RecordStatus.Failed,
-    RecordStatus.Done,
-    RecordStatus.Open,
-  ]);
+  assertEquals(
+    [...batch.statuses.subarray(0, 3)],
+    [RecordStatus.Failed, RecordStatus.Done, RecordStatus.Open],
+  );
   assertEquals(batch.refused, 1);
 });
 

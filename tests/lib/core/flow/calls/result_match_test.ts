@@ -116,9 +116,11 @@ Deno.test("areIdsOf() is false if any part of an id differs, or the number of id
   assert(areSent(viewOf(records).ids));
   for (const [n, { id }] of records.entries()) {
     for (
-      const part of [{ sourceId: "x" }, { partition: 1 }, {
-        sequenceNumber: 2 ** 41,
-      }]
+      const part of [
+        { sourceId: "x" },
+        { partition: 1 },
+        { sequenceNumber: 2 ** 41 },
+      ]
     ) {
       const other = records.with(n, { id: { ...id as Fields, ...part } });
       assert(!areSent(viewOf(other).ids));

@@ -63,12 +63,10 @@ Deno.test("SinkCall distinguishes written, failed and missing records", () => {
     spent: answer,
   });
   const { Done, Failed, FailedForGood } = RecordStatus;
-  assertEquals([...batch.statuses.subarray(0, 4)], [
-    Done,
-    Failed,
-    FailedForGood,
-    Failed,
-  ]);
+  assertEquals(
+    [...batch.statuses.subarray(0, 4)],
+    [Done, Failed, FailedForGood, Failed],
+  );
   assertEquals(batch.failures.get(1)!.message, "full");
 });
 

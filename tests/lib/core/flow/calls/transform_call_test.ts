@@ -77,12 +77,10 @@ Deno.test("TransformCall distinguishes split, filtered, failed and missing recor
   assertEquals(split, [{ slot: 1, more: 2 }]);
   assertEquals([...filtered], [2]);
   const { Done, Failed } = RecordStatus;
-  assertEquals([...batch.statuses.subarray(0, 4)], [
-    Done,
-    Failed,
-    Done,
-    Failed,
-  ]);
+  assertEquals(
+    [...batch.statuses.subarray(0, 4)],
+    [Done, Failed, Done, Failed],
+  );
   assertEquals(batch.failures.get(1)!.message, "no field a");
   assertEquals(batch.failures.get(3)!.code, "DATA_LOSS");
 });

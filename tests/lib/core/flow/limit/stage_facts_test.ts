@@ -95,15 +95,19 @@ Deno.test("a pipeline that keeps up has no limit, however long its calls take", 
 });
 
 Deno.test("a higher parallelism helps a stage whose calls are all open", () => {
-  assertHelps("enrich calls", { enrich: model() }, {
-    enrich: model({ parallelism: 4 }),
-  });
+  assertHelps(
+    "enrich calls",
+    { enrich: model() },
+    { enrich: model({ parallelism: 4 }) },
+  );
 });
 
 Deno.test("parallelism auto helps a stage with idle replicas", () => {
-  assertHelps("enrich idle_replicas", { enrich: model({}, 3) }, {
-    enrich: model({ autoParallelism: true }, 3),
-  });
+  assertHelps(
+    "enrich idle_replicas",
+    { enrich: model({}, 3) },
+    { enrich: model({ autoParallelism: true }, 3) },
+  );
 });
 
 Deno.test("more keys help a sink, and the stage that waits for it is not the limit", () => {

@@ -20,7 +20,11 @@ Deno.test("only the stages before a chosen sink take its record", () => {
   };
   const takers = (slot) =>
     [1, 2, 3].filter((at) => !leadsAstray(context, { stages }, at)(slot));
-  assertEquals([0, 1, 2, 3, 4].map(takers), [[1, 2, 3], [1, 2], [], [1, 2, 3], [
-    3,
-  ]]);
+  assertEquals([0, 1, 2, 3, 4].map(takers), [
+    [1, 2, 3],
+    [1, 2],
+    [],
+    [1, 2, 3],
+    [3],
+  ]);
 });

@@ -70,11 +70,10 @@ Deno.test("Tracer makes a span for a record and for each of its calls, and leave
   const root = spans.pop()!;
   assertEquals(root.parentId, "12".repeat(8));
   for (const span of spans) {
-    assertEquals([span.traceId, span.parentId, span.traceState], [
-      traceId,
-      root.spanId,
-      "shop=1",
-    ]);
+    assertEquals(
+      [span.traceId, span.parentId, span.traceState],
+      [traceId, root.spanId, "shop=1"],
+    );
     assert(
       root.startMs <= span.startMs && span.startMs < span.endMs &&
         span.endMs <= root.endMs,

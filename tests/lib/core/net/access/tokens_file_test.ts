@@ -16,11 +16,14 @@ Deno.test("parseTokensFile() reads tokens and certificate names, and skips comme
     `# callers\r\n\n  viewer\tsha256:${abc.toUpperCase()} # old\r\n` +
     tokenLine(token, { role: "operator", name: "Ada L" }) +
     "node cert:Router One";
-  assertEquals([...parseTokensFile("tokens", text)], [
-    [tokenKey("abc"), { role: "viewer", name: "line 3" }],
-    [tokenKey(token), { role: "operator", name: "Ada L" }],
-    ["cert:Router One", { role: "node", name: "Router One" }],
-  ]);
+  assertEquals(
+    [...parseTokensFile("tokens", text)],
+    [
+      [tokenKey("abc"), { role: "viewer", name: "line 3" }],
+      [tokenKey(token), { role: "operator", name: "Ada L" }],
+      ["cert:Router One", { role: "node", name: "Router One" }],
+    ],
+  );
 });
 
 Deno.test("parseTokensFile() names a bad line and never quotes it", () => {

@@ -206,11 +206,11 @@ Deno.test("a lost connection closes its session before its streams", async () =>
 const roomy = { connectionsMax: 100, isUrgent: () => false, refused: () => {} };
 
 for (
-  const [what, bytes, crowd] of [["nothing", 0], ["no TLS", 100], [
-    "nothing, under a memory limit",
-    0,
-    roomy,
-  ]] as const
+  const [what, bytes, crowd] of [
+    ["nothing", 0],
+    ["no TLS", 100],
+    ["nothing, under a memory limit", 0, roomy],
+  ] as const
 ) {
   Deno.test(`a server with TLS closes the connection of a peer that sends ${what}`, async () => {
     const server = createSecureServer({

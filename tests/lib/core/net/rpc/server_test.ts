@@ -213,9 +213,11 @@ Deno.test("add() can answer with an error whose metadata is invalid", async () =
 Deno.test("a call with too large headers learns the limit, and its connection goes on", async () => {
   await using served = await serve(identityHandlers());
   const call = (bytes: number) =>
-    served.channel.unary(getCapabilities, {}, {
-      metadata: { note: "a".repeat(bytes) },
-    });
+    served.channel.unary(
+      getCapabilities,
+      {},
+      { metadata: { note: "a".repeat(bytes) } },
+    );
   const { message } = await rejection(call(70_000), Code.ResourceExhausted);
   assert(message.includes("The headers have more than 65536 bytes"), message);
   await call(60_000);

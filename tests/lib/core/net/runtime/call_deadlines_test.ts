@@ -77,10 +77,11 @@ Deno.test("installCallDeadlines() lets a server end calls at near and distant de
     getCapabilities: (_, { signal }) => once(signal, "abort").then(() => ({})),
   });
   for (
-    const [timeout, ms] of [["1n", 0], ["20000u", 20], [
-      `${distantMs}m`,
-      distantMs,
-    ]] as const
+    const [timeout, ms] of [
+      ["1n", 0],
+      ["20000u", 20],
+      [`${distantMs}m`, distantMs],
+    ] as const
   ) {
     const startMs = performance.now();
     assertEquals(
@@ -100,9 +101,11 @@ Deno.test("afterTimeout() lets a client end a call that the server ignores", asy
   const startMs = performance.now();
   const { code } = await assertRejects(
     () =>
-      channel.unary(transformService.methods.getCapabilities, {}, {
-        timeoutMs: distantMs,
-      }),
+      channel.unary(
+        transformService.methods.getCapabilities,
+        {},
+        { timeoutMs: distantMs },
+      ),
     ConveyorError,
   );
   assertEquals(code, Code.DeadlineExceeded);

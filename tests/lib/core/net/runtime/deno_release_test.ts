@@ -40,8 +40,8 @@ async function written(...versions: string[]): Promise<string> {
   const script = `
     import { warnAboutRelease } from "${url}";
     for (const version of ${
-    JSON.stringify(versions)
-  }) warnAboutRelease(version);
+      JSON.stringify(versions)
+    }) warnAboutRelease(version);
   `;
   const { stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["eval", "--quiet", script],

@@ -70,10 +70,11 @@ for (const old of ["refuses", "is silent"]) {
         identityHandlers(),
         `127.0.0.2:${port}`,
       );
-      const answered = channel.unary(getCapabilities, {}, {
-        retry,
-        timeoutMs: 15_000,
-      });
+      const answered = channel.unary(
+        getCapabilities,
+        {},
+        { retry, timeoutMs: 15_000 },
+      );
       // DNS still returns the old address when the channel asks again.
       await until(() => names.lookups > 1);
       names.address = "127.0.0.2";

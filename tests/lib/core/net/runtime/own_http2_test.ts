@@ -26,10 +26,10 @@ interface Served {
 }
 
 for (
-  const [whose, options] of [["this package", ownConnection], [
-    "the program",
-    {},
-  ]] as const
+  const [whose, options] of [
+    ["this package", ownConnection],
+    ["the program", {}],
+  ] as const
 ) {
   Deno.test({
     name:

@@ -38,10 +38,13 @@ Deno.test("boundedStatus() shortens every error to its maximum size, and counts 
   ];
   for (const message of texts) {
     for (
-      const [count, length] of [[0, 0], [1, 50_000], [40, 90], [101, 5], [
-        40,
-        9_000,
-      ]]
+      const [count, length] of [
+        [0, 0],
+        [1, 50_000],
+        [40, 90],
+        [101, 5],
+        [40, 9_000],
+      ]
     ) {
       const details = violations(count!, length);
       const bounded = boundedStatus({ message, details });
@@ -53,10 +56,12 @@ Deno.test("boundedStatus() shortens every error to its maximum size, and counts 
       const [cut, left] =
         /… and (\d+) more characters$/.exec(bounded.message) ?? [];
       if (cut === undefined) assertEquals(bounded.message, message);
-      else {assertEquals(
+      else {
+        assertEquals(
           bounded.message.length - cut.length + Number(left),
           message.length,
-        );}
+        );
+      }
       const [, more] =
         /^and (\d+) more$/.exec(bounded.details.at(-1)?.description ?? "") ??
           [];

@@ -25,10 +25,10 @@ Deno.test("errorFromStatus() turns a lost connection and a reset into UNAVAILABL
     13,
     "Received RST_STREAM with code 0 (Call ended without gRPC status)",
   );
-  assertEquals([lost.code, lost.message], [
-    Code.Unavailable,
-    'Cannot call "/s/M": the connection was lost',
-  ]);
+  assertEquals(
+    [lost.code, lost.message],
+    [Code.Unavailable, 'Cannot call "/s/M": the connection was lost'],
+  );
   for (
     const text of [
       "Received RST_STREAM with code 2 triggered by internal client error: write EPIPE",
@@ -52,10 +52,13 @@ Deno.test("errorFromStatus() says why there is no connection", () => {
     14,
     "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:9. Resolution note: ",
   );
-  assertEquals([refused.code, refused.message], [
-    Code.Unavailable,
-    'Cannot call "/s/M": no connection: connect ECONNREFUSED 127.0.0.1:9',
-  ]);
+  assertEquals(
+    [refused.code, refused.message],
+    [
+      Code.Unavailable,
+      'Cannot call "/s/M": no connection: connect ECONNREFUSED 127.0.0.1:9',
+    ],
+  );
 });
 
 Deno.test("errorFromStatus() turns an undefined code into UNKNOWN", () => {
@@ -75,12 +78,15 @@ Deno.test("statusFromError() includes everything that errorFromStatus() reads", 
     metadata: metadata!,
   });
   assertEquals([again.code, again.details], [error.code, error.details]);
-  assertEquals([again.metadata.hint, again.metadata["trace-bin"]], [
-    ["a", "b"],
+  assertEquals(
+    [again.metadata.hint, again.metadata["trace-bin"]],
     [
-      new Uint8Array([0, 255]),
+      ["a", "b"],
+      [
+        new Uint8Array([0, 255]),
+      ],
     ],
-  ]);
+  );
 });
 
 Deno.test("statusFromError() hides errors other than ConveyorError", () => {

@@ -67,9 +67,9 @@ Deno.test("a batch that is read in place has the same records, and no lines of C
   for (let from = 0; from < 8; from++) {
     const slice = batch.inPlace.slice(from, from + 3);
     assertEquals(all(slice), all(plain.slice(from, from + 3)));
-    assertEquals([slice.blocks, slice.bytes.buffer === message.buffer], [
-      undefined,
-      true,
-    ]);
+    assertEquals(
+      [slice.blocks, slice.bytes.buffer === message.buffer],
+      [undefined, true],
+    );
   }
 });

@@ -13,11 +13,14 @@ function isAtP(text: string, roundings: number, more: object): boolean {
 }
 
 Deno.test("RoundedNumber gives a member a result that no other member shows", () => {
-  assertEquals([
-    isAtP(noisy, 1, { currency: "EUR" }),
-    isAtP(noisy, 1, { label: "19,99 EUR" }),
-    isAtP(noisy, 2, { label: "19,99 EUR" }),
-  ], [true, false, true]);
+  assertEquals(
+    [
+      isAtP(noisy, 1, { currency: "EUR" }),
+      isAtP(noisy, 1, { label: "19,99 EUR" }),
+      isAtP(noisy, 2, { label: "19,99 EUR" }),
+    ],
+    [true, false, true],
+  );
 });
 
 Deno.test("RoundedNumber keeps a long decimal if a new member could come from the result", () => {

@@ -7,10 +7,10 @@ function parse(text: string): ReturnType<typeof jsonValue> {
 
 Deno.test("jsonValue() reads every kind of JSON, with objects as maps, and counts values", () => {
   assertEquals(parse('{"a": [1, "x", null, true], "b": {}}'), {
-    value: new Map<string, unknown>([["a", [1, "x", null, true]], [
-      "b",
-      new Map(),
-    ]]),
+    value: new Map<string, unknown>([
+      ["a", [1, "x", null, true]],
+      ["b", new Map()],
+    ]),
     count: 7,
   } as ReturnType<typeof jsonValue>);
   for (const text of ["1", "-2.5e3", '"x"', "true", "false", "null", " \n[]"]) {
@@ -22,10 +22,10 @@ Deno.test("jsonValue() treats special JavaScript names as normal keys", () => {
   const value = parse('{"constructor": 1, "__proto__": {"x": 2}}')?.value;
   assertEquals(
     value,
-    new Map<string, unknown>([["constructor", 1], [
-      "__proto__",
-      new Map([["x", 2]]),
-    ]]) as typeof value,
+    new Map<string, unknown>([
+      ["constructor", 1],
+      ["__proto__", new Map([["x", 2]])],
+    ]) as typeof value,
   );
 });
 

@@ -53,10 +53,13 @@ Deno.test("planOf() names the faults of a buffer", () => {
       /^edges\[0\].condition .*id_metadata/,
     ],
     [
-      buffered({}, {
-        stages: [source, stage("in.to-buffer", "sink")],
-        edges: [edge("in", "in.to-buffer")],
-      }),
+      buffered(
+        {},
+        {
+          stages: [source, stage("in.to-buffer", "sink")],
+          edges: [edge("in", "in.to-buffer")],
+        },
+      ),
       /^buffer .*must be unique/,
     ],
     [pipelineConfig({ stages: [source, asStage] }), /must not be a buffer/],

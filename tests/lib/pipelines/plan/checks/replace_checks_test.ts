@@ -55,9 +55,8 @@ Deno.test("replace shares its table with no sink, and its run with no cursor and
     "a pipeline of its own",
   );
   const two = beside(sink("table: u, replace: true"));
-  assertEquals([two.faults, cursorFaults(two), replayFaults(two).length], [
-    [],
-    [],
-    2,
-  ]);
+  assertEquals(
+    [two.faults, cursorFaults(two), replayFaults(two).length],
+    [[], [], 2],
+  );
 });

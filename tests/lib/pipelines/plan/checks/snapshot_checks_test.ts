@@ -43,8 +43,8 @@ Deno.test("an empty result creates its target, but replaces none", () => {
     ],
     [true, true, true],
   );
-  assertEquals([creates(query, "create", 1), creates(query, "replace", 0)], [
-    false,
-    false,
-  ]);
+  assertEquals(
+    [creates(query, "create", 1), creates(query, "replace", 0)],
+    [false, false],
+  );
 });

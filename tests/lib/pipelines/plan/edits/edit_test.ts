@@ -26,20 +26,18 @@ Deno.test("editOf() finds a renamed pipeline, and never runs it twice or merges 
   ) {
     await admin.putPipeline(config);
   }
-  assertEquals([result("c"), result("c", "b"), result("a", "c")], [
-    "a",
-    "a",
-    "a",
-  ]);
+  assertEquals(
+    [result("c"), result("c", "b"), result("a", "c")],
+    ["a", "a", "a"],
+  );
   assertEquals(result("a", "", "other"), "a~2");
   for (const refusal of [result("a"), result("b"), result("copy", "b")]) {
     assertMatch(refusal, /would then run twice.*"was: c"/);
   }
   assertMatch(result("x", "c"), /"x" exists too/);
   await admin.deletePipeline("c");
-  assertEquals([result("c"), result("c", "b"), result("d", "c")], [
-    "a",
-    "a",
-    "a",
-  ]);
+  assertEquals(
+    [result("c"), result("c", "b"), result("d", "c")],
+    ["a", "a", "a"],
+  );
 });

@@ -246,7 +246,7 @@ Deno.test("getClusterStatus() shows which nodes are down, and that there is no l
   const { metadata } = cluster.node(leader).replicated;
   await until(() =>
     metadata.status().peers.find(({ id }) => id === third)?.recentActive ===
-      false
+    false
   );
   assertEquals(await health(leader), ClusterHealth.Degraded);
   assertEquals(await health(follower!), ClusterHealth.Degraded);

@@ -332,9 +332,11 @@ Deno.test("createSnapshot() repeated with one request id creates one snapshot", 
   await using cluster = await StateCluster.start(1);
   const { calls } = cluster.node(1);
   const create = async () =>
-    (await calls.unary(methods.createSnapshot, {}, {
-      metadata: { [requestIdKey]: new Uint8Array(16).fill(5) },
-    })).message;
+    (await calls.unary(
+      methods.createSnapshot,
+      {},
+      { metadata: { [requestIdKey]: new Uint8Array(16).fill(5) } },
+    )).message;
   const first = await create();
   await register(cluster.node(1), "later");
   assertEquals(await create(), first);

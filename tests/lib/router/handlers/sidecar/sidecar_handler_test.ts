@@ -78,10 +78,11 @@ Deno.test("registerSidecar() repeated with one request id is one registration", 
   const metadata = { [requestIdKey]: new Uint8Array(16).fill(4) };
   const ids = new Set<string>();
   for (let time = 0; time < 2; time++) {
-    const { message } = await calls.unary(methods.registerSidecar, {
-      sidecarId: "a",
-      sidecarEndpoint: "http://a:1",
-    }, { metadata });
+    const { message } = await calls.unary(
+      methods.registerSidecar,
+      { sidecarId: "a", sidecarEndpoint: "http://a:1" },
+      { metadata },
+    );
     ids.add(message.registrationId);
   }
   assertEquals(ids.size, 1);
@@ -93,14 +94,18 @@ Deno.test("registerSidecar() repeated after a lost answer returns the current as
   const metadata = { [requestIdKey]: new Uint8Array(16).fill(4) };
   /** Repeats the call, as after a lost answer. */
   const again = async (): Promise<string[]> => {
-    const { message } = await node.calls.unary(methods.registerSidecar, {
-      sidecarId: "a",
-      sidecarEndpoint: "http://a:1",
-      localServices: ["in", "out"].map((serviceName) => ({
-        serviceName,
-        localEndpoint: "http://localhost",
-      })),
-    }, { metadata });
+    const { message } = await node.calls.unary(
+      methods.registerSidecar,
+      {
+        sidecarId: "a",
+        sidecarEndpoint: "http://a:1",
+        localServices: ["in", "out"].map((serviceName) => ({
+          serviceName,
+          localEndpoint: "http://localhost",
+        })),
+      },
+      { metadata },
+    );
     return Object.keys(message.versions);
   };
   assertEquals(await again(), []);
@@ -183,11 +188,11 @@ Deno.test("deregisterSidecar() removes a sidecar, and with drain first stops new
   await create(node);
   const { registrationId } = await enter(node, "s", ["in", "out"]);
   const leave = (drain: boolean, registrationId = "") =>
-    node.calls.unary(methods.deregisterSidecar, {
-      sidecarId: "s",
-      drain,
-      registrationId,
-    }, { metadata: { [requestIdKey]: new Uint8Array(16).fill(8) } });
+    node.calls.unary(
+      methods.deregisterSidecar,
+      { sidecarId: "s", drain, registrationId },
+      { metadata: { [requestIdKey]: new Uint8Array(16).fill(8) } },
+    );
   await leave(true);
   const moved = await beat(node, { sidecarId: "s" });
   assertEquals(inShort(moved), ["revoke orders", "drain true"]);
@@ -247,11 +252,10 @@ Deno.test("watchPipelineAssignments() returns the current assignments, and then 
     pipelineId: "orders",
     leave: true,
   });
-  assertEquals([await told(), await told(), await told()], [
-    "Assigned more",
-    "Updated more",
-    "Revoked orders",
-  ]);
+  assertEquals(
+    [await told(), await told(), await told()],
+    ["Assigned more", "Updated more", "Revoked orders"],
+  );
   leaving.abort();
   await events.return?.();
 });

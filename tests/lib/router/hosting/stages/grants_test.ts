@@ -20,12 +20,12 @@ Deno.test("Grants has everything on a router that listens on loopback alone, and
   const settings = { access: { tokensDisabled: true, tlsDisabled: true } };
   const peers = { 1: "127.0.0.1:50052", 2: "127.0.0.1:50053" };
   assertEquals(
-    [{}, { grpcAddr: "unix:/a" }, { settings }, {
-      grpcAddr: "[::1]:0",
-      raftAddr: "0.0.0.0:50052",
-      peers,
-      settings,
-    }]
+    [
+      {},
+      { grpcAddr: "unix:/a" },
+      { settings },
+      { grpcAddr: "[::1]:0", raftAddr: "0.0.0.0:50052", peers, settings },
+    ]
       .map((options) =>
         flagFor(() => resolveRouterOptions(options).grants.requireVariable("A"))
       ),

@@ -212,9 +212,9 @@ Deno.test("a write without a repair is one gap at a target that is known to repl
       stop,
     );
     const open = openGaps(cluster.replicated.state, "p");
-    assertEquals([Number(open[0]?.gaps.count ?? 0), warnings], [
-      gaps,
-      gaps ? 0 : 2,
-    ]);
+    assertEquals(
+      [Number(open[0]?.gaps.count ?? 0), warnings],
+      [gaps, gaps ? 0 : 2],
+    );
   }
 });

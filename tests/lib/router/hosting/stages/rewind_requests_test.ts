@@ -36,14 +36,17 @@ Deno.test("a stored request brings the end of its buffer", () => {
 
 Deno.test("a cursor in a rewind takes a stored request", () => {
   const { cursor, rewind } = storedCursor(state, "shop/in.from-buffer", 0);
-  assertEquals([cursor, rewind], ["disk a 0 0", {
-    id: 2,
-    until: "disk a 30 7",
-    legs: [
-      { from: "disk a 20 5", sinks: ["store"] },
-      { from: "disk a 0 0", sinks: ["copy"] },
-    ],
-  }]);
+  assertEquals(
+    [cursor, rewind],
+    ["disk a 0 0", {
+      id: 2,
+      until: "disk a 30 7",
+      legs: [
+        { from: "disk a 20 5", sinks: ["store"] },
+        { from: "disk a 0 0", sinks: ["copy"] },
+      ],
+    }],
+  );
 });
 
 Deno.test("a dead letter of a rewind has its sinks", () => {

@@ -17,13 +17,15 @@ function statements(things: readonly Thing[], more?: Partial<Scene>) {
 }
 
 Deno.test("a role gets what the mirror's user may give, and an operator gives the rest", () => {
-  assertEquals(statements([users()]), [[
-    `ALTER TABLE public.users OWNER TO "app";\n${grant}`,
-  ], []]);
+  assertEquals(statements([users()]), [
+    [`ALTER TABLE public.users OWNER TO "app";\n${grant}`],
+    [],
+  ]);
   assertEquals(statements([users({ hasRowSecurity: true })]), [[grant], []]);
-  assertEquals(statements([users({ owner: "admin", mayGrant: false })]), [[], [
-    grant,
-  ]]);
+  assertEquals(statements([users({ owner: "admin", mayGrant: false })]), [
+    [],
+    [grant],
+  ]);
   assertEquals(statements([users()], { hasOwners: false }), [[], [grant]]);
   assertEquals(statements([users()], { leaveOut: ["rights of app on *"] }), [
     [],
@@ -38,9 +40,10 @@ Deno.test("a superuser keeps what the mirror does not fill", () => {
 
 Deno.test("a role needs only the rights that it has at the source", () => {
   const source = sight([thing("table public.users", ["SELECT", "ROWS"])]);
-  assertEquals(statements([users()], { source }), [[], [
-    'GRANT SELECT ON TABLE public.users TO "app";',
-  ]]);
+  assertEquals(statements([users()], { source }), [
+    [],
+    ['GRANT SELECT ON TABLE public.users TO "app";'],
+  ]);
 });
 
 Deno.test("a freeze of the source does not excuse a read-only target", () => {

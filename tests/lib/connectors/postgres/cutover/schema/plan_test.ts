@@ -19,10 +19,10 @@ const plain = table("t", ["id integer", "a text"]), key = primaryKey("t");
 Deno.test("schemaSteps() changes defaults and names in place", () => {
   assertEquals(stepsOf([plain, key], [plain, key]), []);
   assertEquals(
-    stepsOf([plain, key], [
-      table("t", ["id integer", "a text DEFAULT 'x'"]),
-      primaryKey("t", "pk"),
-    ]),
+    stepsOf(
+      [plain, key],
+      [table("t", ["id integer", "a text DEFAULT 'x'"]), primaryKey("t", "pk")],
+    ),
     [
       ["ALTER TABLE public.t RENAME CONSTRAINT t_pkey TO pk"],
       ["ALTER TABLE ONLY public.t ALTER COLUMN a SET DEFAULT 'x'"],
@@ -32,22 +32,24 @@ Deno.test("schemaSteps() changes defaults and names in place", () => {
 
 Deno.test("schemaSteps() builds a table again with its rows and its key in one step", () => {
   assertEquals(
-    stepsOf([plain, key, view("v", 0)], [
-      table("t", ["a text", "id integer"]),
-      key,
-      view("v", 0),
-    ]),
-    [[
-      "DROP VIEW public.v",
-      "ALTER TABLE ONLY public.t DROP CONSTRAINT t_pkey",
-      "ALTER TABLE public.t RENAME TO kept_t_2",
-      "ALTER TABLE public.kept_t_2 SET SCHEMA conveyor",
-      "CREATE TABLE public.t (",
-      "INSERT INTO public.t (a, id) SELECT a, id FROM ONLY conveyor.kept_t_2",
-      "ANALYZE public.t",
-      "DROP TABLE conveyor.kept_t_2",
-      "ALTER TABLE ONLY public.t",
-    ], ["CREATE VIEW public.v AS SELECT 1"]],
+    stepsOf(
+      [plain, key, view("v", 0)],
+      [table("t", ["a text", "id integer"]), key, view("v", 0)],
+    ),
+    [
+      [
+        "DROP VIEW public.v",
+        "ALTER TABLE ONLY public.t DROP CONSTRAINT t_pkey",
+        "ALTER TABLE public.t RENAME TO kept_t_2",
+        "ALTER TABLE public.kept_t_2 SET SCHEMA conveyor",
+        "CREATE TABLE public.t (",
+        "INSERT INTO public.t (a, id) SELECT a, id FROM ONLY conveyor.kept_t_2",
+        "ANALYZE public.t",
+        "DROP TABLE conveyor.kept_t_2",
+        "ALTER TABLE ONLY public.t",
+      ],
+      ["CREATE VIEW public.v AS SELECT 1"],
+    ],
   );
 });
 

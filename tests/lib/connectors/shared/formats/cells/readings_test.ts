@@ -309,10 +309,10 @@ Deno.test("a source leaves JSON alone without auto, and a note names the rule fo
   const file = jsonOf('9.9|"n/a"'), plain = await read(file, null);
   assertEquals([plain.values, plain.warnings], ['9.9|"n/a"', []]);
   const keeping = new TypedSource("auto", { keep_values: true });
-  assertEquals([await keeping.read(file), toldBy(keeping)], [
-    ["9.9", '"n/a"'],
-    "",
-  ]);
+  assertEquals(
+    [await keeping.read(file), toldBy(keeping)],
+    [["9.9", '"n/a"'], ""],
+  );
   const quoted = jsonOf('"1,200.5"|""'), { notes } = await read(quoted);
   const [rule] = offersOf(notes[0]!.replace("For numbers, set", "Set"));
   assertEquals((await read(quoted, rule)).values, "1200.5|null");

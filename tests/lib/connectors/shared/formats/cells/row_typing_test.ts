@@ -11,9 +11,12 @@ function read(types: unknown, text: string, format: InputFormat = "tsv") {
   const faults = new Faults();
   const typing = new RowTyping(typesOption.read(types, "types", faults));
   assertEquals(faults.none, true);
-  const rows = rowsOf(format, new TextEncoder().encode(text), {}, {
-    rows: new RowList(typing),
-  });
+  const rows = rowsOf(
+    format,
+    new TextEncoder().encode(text),
+    {},
+    { rows: new RowList(typing) },
+  );
   return { typing, rows, texts: rows.map(shown) };
 }
 

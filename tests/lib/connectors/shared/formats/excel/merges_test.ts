@@ -13,13 +13,16 @@ function bookOf(rows: (string | number | null)[][], ranges: string[]) {
 }
 
 Deno.test("each row gets a merged text, but only the first one a merged number", async () => {
-  const book = bookOf([
-    ["region", "city", "rent"],
-    ["North", "Leeds", 30],
-    [null, "York", null],
-    [null, "Hull", 4],
-    [null, "Bath", 5],
-  ], ["C2:C3", "A2:A4"]);
+  const book = bookOf(
+    [
+      ["region", "city", "rent"],
+      ["North", "Leeds", 30],
+      [null, "York", null],
+      [null, "Hull", 4],
+      [null, "Bath", 5],
+    ],
+    ["C2:C3", "A2:A4"],
+  );
   const { rows, texts, warnings } = await zipRows(book);
   assertEquals(texts, [
     '{"region":"North","city":"Leeds","rent":30}',

@@ -13,18 +13,20 @@ const merged = (...ranges: string[]) =>
 Deno.test("a sheet of a report has its header below labels, and with years", async () => {
   const heading = [["Report"], ["Created", "today"]];
   const cases: [(string | number)[][], string[]][] = [
-    [[["Sales"], ["land", 2023, 2024], ["DE", 1, 2]], [
-      '{"land":"DE","2023":1,"2024":2}',
-    ]],
+    [
+      [["Sales"], ["land", 2023, 2024], ["DE", 1, 2]],
+      ['{"land":"DE","2023":1,"2024":2}'],
+    ],
     [[...heading, [], ["a", "b", "c"], [1, 2, 3]], ['{"a":1,"b":2,"c":3}']],
-    [[...heading, ["a", "b", "c", "d"], [1, 2, 3, 4]], [
-      '{"a":1,"b":2,"c":3,"d":4}',
-    ]],
+    [
+      [...heading, ["a", "b", "c", "d"], [1, 2, 3, 4]],
+      ['{"a":1,"b":2,"c":3,"d":4}'],
+    ],
     // A wide note below a table is no header.
-    [[["a", "b"], [1, 2], [], ["w", "x", "y", "z"]], [
-      '{"a":1,"b":2}',
-      '{"a":"w","b":"x","column_3":"y","column_4":"z"}',
-    ]],
+    [
+      [["a", "b"], [1, 2], [], ["w", "x", "y", "z"]],
+      ['{"a":1,"b":2}', '{"a":"w","b":"x","column_3":"y","column_4":"z"}'],
+    ],
   ];
   for (const [rows, expected] of cases) {
     const { texts } = await zipRows(workbookOf({ a: rowsXml(...rows) }));

@@ -51,10 +51,13 @@ Deno.test("a formula is its stored value, and is unreadable without one", async 
   const errors = [formula("<v>#DIV/0!</v>", "e"), cell("#N/A", 't="e"')];
   const book = workbookOf({ a: rowsXml(["a", "b"], errors) });
   const { texts, warnings } = await zipRows(book);
-  assertEquals([texts, warnings], [
-    ['{"a":null,"b":null}'],
-    ["Cells with an error are read as null 2 A2 #DIV/0!"],
-  ]);
+  assertEquals(
+    [texts, warnings],
+    [
+      ['{"a":null,"b":null}'],
+      ["Cells with an error are read as null 2 A2 #DIV/0!"],
+    ],
+  );
 });
 
 Deno.test("a row of totals in a workbook is unreadable", async () => {
@@ -87,12 +90,15 @@ Deno.test("a line break in a header becomes a space", async () => {
 Deno.test("a workbook with several sheets needs a choice, and resumes in any sheet", async () => {
   const sheet = (...values: number[]) =>
     rowsXml(["n"], ...values.map((value) => [value]));
-  const book = workbookOf({
-    Lists: sheet(1),
-    Empty: rowsXml([null]),
-    "R&amp;D 1": sheet(2, 3),
-    "R&amp;D 2": sheet(4),
-  }, { hidden: "Lists" });
+  const book = workbookOf(
+    {
+      Lists: sheet(1),
+      Empty: rowsXml([null]),
+      "R&amp;D 1": sheet(2, 3),
+      "R&amp;D 2": sheet(4),
+    },
+    { hidden: "Lists" },
+  );
   assertMatch(
     `${(await zipRows(book)).texts}`,
     /^it has several sheets with data: "R&D 1", "R&D 2". Name one/,
@@ -160,9 +166,10 @@ Deno.test("a workbook beyond its limits is refused", async () => {
       /more than 4000 sheets/,
     ],
     [
-      workbookOf({}, {
-        styles: `<numFmts>${"<numFmt/>".repeat(4_001)}</numFmts>`,
-      }),
+      workbookOf(
+        {},
+        { styles: `<numFmts>${"<numFmt/>".repeat(4_001)}</numFmts>` },
+      ),
       /more than 4000 formats/,
     ],
     [zipOf({ "[Content_Types].xml": "<Types/>" }), /no \.xlsx workbook/],

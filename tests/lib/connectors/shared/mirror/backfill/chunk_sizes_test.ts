@@ -27,8 +27,11 @@ Deno.test("small chunks share a request, and a full one has its own", () => {
   const sizes = new ChunkSizes(), count = chunkFirstRows;
   sizes.note("half", count, { count, bytes: chunkBytes / 16, isCut: false });
   sizes.note("full", count, { count, bytes: chunkBytes, isCut: false });
-  assertEquals([
-    sizes.limits(["new", "half", "other", "full", "last"]),
-    sizes.limits(["full", "new"]),
-  ], [[count, 8 * count, count], [count]]);
+  assertEquals(
+    [
+      sizes.limits(["new", "half", "other", "full", "last"]),
+      sizes.limits(["full", "new"]),
+    ],
+    [[count, 8 * count, count], [count]],
+  );
 });

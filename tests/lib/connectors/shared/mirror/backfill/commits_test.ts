@@ -31,11 +31,10 @@ async function commitsOf(needCommits: boolean) {
 
 Deno.test("a read ends what an earlier one has left, and then only transactions with changes", async () => {
   const { commits, due } = await commitsOf(true);
-  assertEquals([due(0n, false), due(1n, false), due(2n, false)], [
-    undefined,
-    "end",
-    undefined,
-  ]);
+  assertEquals(
+    [due(0n, false), due(1n, false), due(2n, false)],
+    [undefined, "end", undefined],
+  );
   commits.sending(at(3n));
   assertEquals(
     [due(3n, true), due(4n, true), due(4n, true), due(4n, false)],

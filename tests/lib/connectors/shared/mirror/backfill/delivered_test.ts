@@ -35,10 +35,11 @@ Deno.test("Delivered compares a new primary with what was sent", async () => {
 
 Deno.test("Delivered assumes that a router sent all before it died", async () => {
   assertEquals(
-    await doubtsOf({ server: 1, has: 1 }, { server: 1, has: 9, sent: 5 }, {
-      server: 2,
-      has: 8,
-    }),
+    await doubtsOf(
+      { server: 1, has: 1 },
+      { server: 1, has: 9, sent: 5 },
+      { server: 2, has: 8 },
+    ),
     [false, false, true],
   );
 });

@@ -8,14 +8,18 @@ Deno.test("excludedTables() holds a renamed table, unless it is named or replace
       exclude: ["audit"],
       ...options,
     }, ({ name }) => name === "users");
-  assertEquals([held("audit"), held("events")], [{ 1: "audit" }, {
-    1: "audit",
-  }]);
-  assertEquals([
-    held("users"),
-    held("events", { tables: ["*", "events"] }),
-    held("events", { exclude: ["other"] }),
-  ], [{}, {}, {}]);
+  assertEquals(
+    [held("audit"), held("events")],
+    [{ 1: "audit" }, { 1: "audit" }],
+  );
+  assertEquals(
+    [
+      held("users"),
+      held("events", { tables: ["*", "events"] }),
+      held("events", { exclude: ["other"] }),
+    ],
+    [{}, {}, {}],
+  );
 });
 
 Deno.test("excludedTables() holds a table that becomes a partition, and a partition that leaves", () => {

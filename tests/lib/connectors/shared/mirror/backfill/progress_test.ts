@@ -40,14 +40,14 @@ Deno.test("afterGap() keeps positions rising when the server went back", () => {
 
 Deno.test("a cursor has the state and the position in the stream", () => {
   const cursor = cursorWith(running, "a\nb@1:2:3");
-  assertEquals([progressOf(cursor), streamCursorOf(cursor)], [
-    JSON.parse(JSON.stringify(running)),
-    "a\nb@1:2:3",
-  ]);
-  assertEquals([progressOf("a@1"), streamCursorOf("a\nb@1")], [
-    undefined,
-    "a\nb@1",
-  ]);
+  assertEquals(
+    [progressOf(cursor), streamCursorOf(cursor)],
+    [JSON.parse(JSON.stringify(running)), "a\nb@1:2:3"],
+  );
+  assertEquals(
+    [progressOf("a@1"), streamCursorOf("a\nb@1")],
+    [undefined, "a\nb@1"],
+  );
 });
 
 Deno.test("a chunk moves its copy on, unless the copy has been restarted", () => {
@@ -63,10 +63,10 @@ Deno.test("a chunk moves its copy on, unless the copy has been restarted", () =>
     undefined,
   );
   const restarted = begin(copyAll(running), "q");
-  assertEquals([isWanted(running, read), isWanted(restarted, read)], [
-    true,
-    false,
-  ]);
+  assertEquals(
+    [isWanted(running, read), isWanted(restarted, read)],
+    [true, false],
+  );
 });
 
 const queued: CopyProgress = {
@@ -80,15 +80,18 @@ Deno.test("nextGroup() takes small tables together, and a large one alone", () =
     nextGroup(state, (id) => rows[id - 1]).length;
   const twice = [{ table: 3, partition: 30 }, { table: 3, partition: 31 }];
   const many = Array.from({ length: 500 }, (_, table) => ({ table }));
-  assertEquals([
-    sizeOf([0, 0, 0]),
-    sizeOf([copyGroupRows, 0, 1]),
-    sizeOf([copyGroupRows + 1, 0, 0]),
-    sizeOf([0, undefined, 0]),
-    sizeOf([0, 0, 0], begin(queued, "p")),
-    sizeOf([0, 0, 0], { ...queued, queue: twice }),
-    nextGroup({ ...queued, queue: many }, () => 0).length,
-  ], [3, 2, 1, 1, 0, 1, copyGroupTables]);
+  assertEquals(
+    [
+      sizeOf([0, 0, 0]),
+      sizeOf([copyGroupRows, 0, 1]),
+      sizeOf([copyGroupRows + 1, 0, 0]),
+      sizeOf([0, undefined, 0]),
+      sizeOf([0, 0, 0], begin(queued, "p")),
+      sizeOf([0, 0, 0], { ...queued, queue: twice }),
+      nextGroup({ ...queued, queue: many }, () => 0).length,
+    ],
+    [3, 2, 1, 1, 0, 1, copyGroupTables],
+  );
 });
 
 Deno.test("a cursor has the later copies of a group in its queue, as each release reads it", () => {

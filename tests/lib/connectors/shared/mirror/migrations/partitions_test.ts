@@ -28,11 +28,14 @@ Deno.test("planMigration() joins the oldest kept partitions, and still spares th
     partitioning: { by, partitions: [], missing: "keep" },
   });
   const rows = keptRows(planMigration(before, ...none, "x").after);
-  assertEquals([rows.length, rows[0]], [mirrorKeptPartitionsMax, [{
-    column: "id",
-    from: "0",
-    below: "3",
-  }]]);
+  assertEquals(
+    [rows.length, rows[0]],
+    [mirrorKeptPartitionsMax, [{
+      column: "id",
+      from: "0",
+      below: "3",
+    }]],
+  );
 });
 
 Deno.test("an archive names the rows of hash partitions by their parent, or else doubts all rows", () => {

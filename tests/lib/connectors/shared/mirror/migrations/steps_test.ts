@@ -93,9 +93,12 @@ Deno.test("planMigration() drops or keeps a missing partition only when the noti
       without("keep"),
       without("drop"),
     ),
-    [["rename column id key"], ["drop partition p true"], [], [
-      "drop partition p false",
-    ]],
+    [
+      ["rename column id key"],
+      ["drop partition p true"],
+      [],
+      ["drop partition p false"],
+    ],
   );
   const { after } = planMigration(
     descriptionOf(...first),
@@ -112,10 +115,13 @@ Deno.test("planStart() empties an excluded column at the first copy that is anno
   );
   assertEquals([steps, after.unchecked], [[], ["secret"]]);
   const next = planMigration(after, ...announced("1:id", { excluded }), "x");
-  assertEquals([next.steps, next.after.unchecked], [[{
-    kind: "empty column",
-    name: "secret",
-  }], undefined]);
+  assertEquals(
+    [next.steps, next.after.unchecked],
+    [[{
+      kind: "empty column",
+      name: "secret",
+    }], undefined],
+  );
 });
 
 Deno.test("planMigration() also empties the dropped column whose name an excluded one has taken", () => {

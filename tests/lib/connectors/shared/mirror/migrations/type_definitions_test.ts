@@ -48,10 +48,15 @@ Deno.test("compareTypes() looks behind the name of a type", () => {
   assertEquals(change(labels("a"), labels("b", "a")), "same");
   assertEquals(change(labels("a", "b"), labels("a", "c")), "other");
   assertEquals(
-    compareTypes(column, [labels("a")], ["a", "public.u[]"], [{
-      ...labels("a"),
-      name: "u",
-    }]),
+    compareTypes(
+      column,
+      [labels("a")],
+      ["a", "public.u[]"],
+      [{
+        ...labels("a"),
+        name: "u",
+      }],
+    ),
     "wider",
   );
 });

@@ -28,9 +28,11 @@ function tallyOf(findings: readonly Partial<Finding>[], targetRows = 9): Tally {
 }
 
 Deno.test("Tally repairs wrong rows by their keys, and leaves busy rows alone", () => {
-  const { wrong, counts, repair, busy } = tallyOf([{}, { verdict: "busy" }, {
-    verdict: "extra",
-  }]);
+  const { wrong, counts, repair, busy } = tallyOf([
+    {},
+    { verdict: "busy" },
+    { verdict: "extra" },
+  ]);
   assertEquals([wrong, counts.busy, counts.rows], [2, 1, 9]);
   assertEquals(busy, [["1"]]);
   assertEquals(repair, { kind: "keys", keys: [["0"], ["2"]] });

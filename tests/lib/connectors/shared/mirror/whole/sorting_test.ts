@@ -38,11 +38,12 @@ Deno.test("the repeats of earlier transactions do not end the open one", () => {
   const { open } = sort(second.slice(0, 2));
   const again = [...first, ...second.slice(0, 3)];
   assertEquals(sort(again, open).lists, [[], undefined, [], [3, 4]]);
-  assertEquals(sort([...again, ...first]).lists, [[], undefined, [0], [
-    2,
-    3,
-    4,
-  ]]);
+  assertEquals(sort([...again, ...first]).lists, [
+    [],
+    undefined,
+    [0],
+    [2, 3, 4],
+  ]);
 });
 
 Deno.test("the notice of a table moves ahead of its transaction, and of that table's changes", () => {

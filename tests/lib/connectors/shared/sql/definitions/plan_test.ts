@@ -43,10 +43,10 @@ Deno.test("planTable() names each part that its purpose does not build", () => {
     `\`b\` int COMMENT '${copiedComment("int")}'`,
     "KEY `k` (`a`(5))",
   ];
-  assertEquals(planOf(copyPurpose, ...lines).losses, [["comment", "a"], [
-    "prefix",
-    "k",
-  ]]);
+  assertEquals(planOf(copyPurpose, ...lines).losses, [
+    ["comment", "a"],
+    ["prefix", "k"],
+  ]);
   assertEquals(planOf(cutoverPurpose, ...lines).losses, [["prefix", "k"]]);
 });
 

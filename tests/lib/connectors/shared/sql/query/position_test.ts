@@ -18,10 +18,10 @@ Deno.test("a query's cursor keeps its stored form", () => {
   };
   assertEquals([positionIn(cursor), cursorOf(position)], [position, cursor]);
   const wide = cursor.replace(/}$/, ',"width":3}');
-  assertEquals([positionIn(wide)?.width, cursorOf(positionIn(wide)!)], [
-    3,
-    wide,
-  ]);
+  assertEquals(
+    [positionIn(wide)?.width, cursorOf(positionIn(wide)!)],
+    [3, wide],
+  );
   assertEquals(positionIn("function:1:query:"), undefined);
 });
 
@@ -29,9 +29,12 @@ Deno.test("the words of a query's cursor show a time, and no other value of a ro
   const words = (more: object) =>
     wordsOf(cursorOf({ ...firstPosition("ab"), sent: 2, ...more }));
   assertEquals(
-    [{ floor: '"2026-01-31T08:00:00Z"' }, { floor: '"ada@example.com"' }, {
-      floor: "17",
-    }, { endedMs: 1 }].map(words),
+    [
+      { floor: '"2026-01-31T08:00:00Z"' },
+      { floor: '"ada@example.com"' },
+      { floor: "17" },
+      { endedMs: 1 },
+    ].map(words),
     [
       "after 2 rows, with an overlap from 2026-01-31T08:00:00Z",
       "after 2 rows",

@@ -6,10 +6,10 @@ import { SqliteFile } from "../../../../../integration/sqlite/file.ts";
 Deno.test("QueryReader resumes a whole result from a small cursor", async () => {
   using file = new SqliteFile();
   file.exec(`create table t as select n as id from ${numbers(1, 5_000)}`);
-  await using runs = new Runs({
-    connector: "sqlite",
-    options: { path: file.path },
-  }, { query: "select id from t" });
+  await using runs = new Runs(
+    { connector: "sqlite", options: { path: file.path } },
+    { query: "select id from t" },
+  );
   await runs.run(4_000);
   const { length } = runs.cursor!;
   assert(length < 16_384, `the cursor has ${length} characters`);
@@ -24,11 +24,10 @@ function tableOfSix(file: SqliteFile): Runs {
       numbers(1, 6)
     }`,
   );
-  return new Runs({ connector: "sqlite", options: { path: file.path } }, {
-    query: "select * from t",
-    cursor: "at",
-    key: ["id"],
-  });
+  return new Runs(
+    { connector: "sqlite", options: { path: file.path } },
+    { query: "select * from t", cursor: "at", key: ["id"] },
+  );
 }
 
 const note = (id: number, text: string) =>
@@ -39,9 +38,10 @@ const late = (id: number, at: number) =>
 /** For each pass: the statements before it, and the rows that it must send. All but the last end after them. */
 const interruptions: Readonly<Record<string, readonly [string[], string[]][]>> =
   {
-    "no change": [[[note(2, "new"), note(4, "new")], ["2 new"]], [[], [
-      "4 new",
-    ]]],
+    "no change": [
+      [[note(2, "new"), note(4, "new")], ["2 new"]],
+      [[], ["4 new"]],
+    ],
     "new rows": [[[late(7, 70), late(8, 80)], ["7 old"]], [[], ["8 old"]]],
     "a change of an earlier row": [
       [[note(3, "new")], ["3 new"]],

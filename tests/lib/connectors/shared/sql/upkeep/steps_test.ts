@@ -224,9 +224,11 @@ Deno.test("a table of SQLite is a copy only by a mark or a rule", () => {
     mark: "chosen" as const,
   }));
   const isCopy = (comment: string, ...parts: WantedPart[]) =>
-    !isMadeFromValues(wanted, { ...copied(), columns, comment, parts }, {
-      hasStrictTypes: false,
-    });
+    !isMadeFromValues(
+      wanted,
+      { ...copied(), columns, comment, parts },
+      { hasStrictTypes: false },
+    );
   assertEquals(
     isCopy("", key, { ...required, columns: ["id"] }, unique),
     false,

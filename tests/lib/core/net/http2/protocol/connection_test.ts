@@ -62,12 +62,15 @@ Deno.test("Connection transfers a call: request, messages, answer, status", () =
   send(client, call, grpcMessage(100_000));
   client.connection.sender.end(call.state);
   exchange(client, server);
-  assertEquals({ ...server.requests[0] }, {
-    ":method": "POST",
-    ":scheme": "http",
-    ":path": "/a/b",
-    "content-type": "application/grpc",
-  });
+  assertEquals(
+    { ...server.requests[0] },
+    {
+      ":method": "POST",
+      ":scheme": "http",
+      ":path": "/a/b",
+      "content-type": "application/grpc",
+    },
+  );
   const served = server.streams[0]!;
   assertEquals(served.events, ["data 15", "data 100005", "end"]);
   assertEquals(served.messages[1]!.compare(grpcMessage(100_000)), 0);
