@@ -208,7 +208,7 @@ type Work = (
   acceptsNotTried: boolean,
 ) => Promise<Result[]>;
 
-type Context = TransformContext & CallHeaders;
+type ServedContext = TransformContext & CallHeaders;
 
 /** Many schemas remove unknown fields by default. In a transform, the later stages then lack them too. */
 function schemaOf({ schema }: SchemaOption): RecordSchema | undefined {
@@ -238,7 +238,7 @@ function workOf(
   }
   requiredObject("transform", transform);
   requiredFunction("transform.transformBatch", transform.transformBatch);
-  const counted: BatchFunction<Context> = async (records, context) => {
+  const counted: BatchFunction<ServedContext> = async (records, context) => {
     const outputs = await transform.transformBatch(records, context);
     const count = outputs?.length ?? 0;
     if (count === records.length) return outputs;
@@ -252,7 +252,7 @@ function workOf(
 }
 
 function oneByOne(
-  transform: (record: FunctionRecord, context: Context) => unknown,
+  transform: (record: FunctionRecord, context: ServedContext) => unknown,
   { concurrency, order }: ResolvedConnectorOptions,
 ): Work {
   return async (records, config, call, acceptsNotTried) => {
@@ -278,7 +278,7 @@ function oneByOne(
   };
 }
 
-function together(transformBatch: BatchFunction<Context>): Work {
+function together(transformBatch: BatchFunction<ServedContext>): Work {
   return async (records, config, call, acceptsNotTried) => {
     const context = { config, signal: call.signal, headers: headersOf(call) };
     try {
