@@ -5,10 +5,6 @@
 import { fileURLToPath } from "node:url";
 import { signalled } from "../fixtures/process/signalled.ts";
 
-/** V8 shrinks and grows its young generation with the load of the machine. That step of 30 MB would look like a leak. */
-const fixedYoungHeap =
-  "--v8-flags=--min-semi-space-size=8,--max-semi-space-size=8";
-
 /** A running script. Disposing of it kills the process. */
 export class Child {
   readonly #process: Deno.ChildProcess;
@@ -23,7 +19,6 @@ export class Child {
         "run",
         "--quiet",
         "-A",
-        fixedYoungHeap,
         fileURLToPath(new URL(script, import.meta.url)),
         ...args,
       ],
