@@ -46,6 +46,10 @@ Deno.test("the retry of a webhook repeats no record after a pause", async () => 
   const deliver = (id: string, rows: number[]) =>
     until(async () => await post(id, rows) === 200);
 
+  const underWay = async () =>
+    (await admin.metrics()).conveyor_records_under_way;
+
+  let behind: Promise<unknown>;
   try {
     await deliver("first", [0]);
     const attempt = post("a", [1, 2, 3]);
@@ -58,14 +62,19 @@ Deno.test("the retry of a webhook repeats no record after a pause", async () => 
     await until(async () =>
       await post("a", [1, 2, 3], 1_000) === "TimeoutError"
     );
+    // A later record in the router shows that the port has seen the sender leave.
+    const before = await underWay();
+    behind = deliver("behind", [9]);
+    await until(async () => await underWay() > before);
   } finally {
     second.resolve();
     third.resolve();
   }
+  await behind;
   await deliver("a", [1, 2, 3]);
-  assertEquals(stored, [0, 1, 2, 3]);
+  assertEquals(stored, [0, 1, 2, 3, 9]);
 
   await deliver("b", [1]);
   await deliver("a", [4]);
-  assertEquals(stored.slice(4), [1, 4], "another id or content is no retry");
+  assertEquals(stored.slice(5), [1, 4], "another id or content is no retry");
 });

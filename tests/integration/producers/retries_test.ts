@@ -23,10 +23,15 @@ async function passOutage(setup: RouterSetup, send: Send): Promise<void> {
   const leave = () => assertRejects(() => send("1", 300));
   await until(async () => await leave() && stored.length > 0);
   await leave();
+  const admin = await setup.admin();
+  const underWay = async () =>
+    (await admin.metrics()).conveyor_records_under_way;
+  // A later record in the router shows that it has seen the caller leave.
+  const before = await underWay(), later = send("2", 60_000);
+  await until(async () => await underWay() > before);
   const waiting = send("1", 60_000);
   mended.resolve();
-  await waiting;
-  await send("2", 60_000);
+  await Promise.all([waiting, later]);
   assertEquals(stored, ["1", "2"]);
   // The caller has had its ack, so it wants the record again.
   await send("1", 60_000);
