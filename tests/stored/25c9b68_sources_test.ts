@@ -45,6 +45,13 @@ function compare(
     id: `in${i}`,
     connector,
   }));
+  // The upgrade asks for `types` if cells reach a function. With only another column in it, all values stay.
+  const types = { other: "text" };
+  const typed = stages.map(({ id, connector: { file, s3 } }) => ({
+    id,
+    connector: file ? { file: { ...file, types } } : { s3: { ...s3, types } },
+  }));
+  const hasCells = connectors.some((it) => "file" in it || "s3" in it);
   const sources = stages.map(({ id }) => ({ id: `odd/${id}`, isAfter }));
   return withVersions(
     "25c9b68",
@@ -52,7 +59,7 @@ function compare(
       takeTurns(versions, sources, async (router) => {
         await router.apply(watchedPipeline("odd", stages));
         await fill?.();
-      }),
+      }, hasCells ? watchedPipeline("odd", typed) : undefined),
   );
 }
 
