@@ -419,6 +419,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "resets: an earlier read saves over a restored cursor",
+  job: "lib/router/hosting/stages/replicated_cursors",
+  edits: [{
+    file: "lib/sdk/cursors/cursor_store.ts",
+    from: "await store.restoredAt?.() !== saved.restoredAt",
+    to: "false",
+  }],
+}, {
   name: "resets: a read whose records wait outlasts a restore",
   job: "integration/backup/waiting_restore",
   edits: [{
@@ -846,7 +854,7 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name: "resets: a buffer drops what its source sends after a reset",
   job: "integration/buffer/resets",
-  filter: "at the reset",
+  filter: "read again",
   edits: [{
     file: "lib/connectors/shared/buffer/unpacker.ts",
     from: "let checksum = seed | 0;",
@@ -855,7 +863,7 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name: "resets: a buffer drops a resend after a restore",
   job: "integration/buffer/resets",
-  filter: "after a restore",
+  filter: "read again",
   edits: [{
     file: "lib/core/cluster/state/state.ts",
     from: "      this.#restoredAt = this.#commands;\n",

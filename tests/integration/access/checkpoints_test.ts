@@ -170,8 +170,10 @@ Deno.test(
       await apply();
       await gets(2);
       assertEquals((await run("disable shop --drain")).code, 0);
-      const saved = await client.checkpoint("shop/in");
-      const offsets = await client.committedPositions("shop/in");
+      // The router can still save its last cursor, but with the same numbers.
+      const reserved = async () =>
+        cursorIn(await client.checkpoint("shop/in"))?.reserved;
+      const before = await reserved();
       const start = { reserved: 1n, epoch: 0 };
       for (const role of ["source", "service"]) {
         await using other = await CheckpointClient.connect(url, {
@@ -190,8 +192,11 @@ Deno.test(
         );
         await other.saveCheckpoint({ serviceId: "shop/own" });
       }
-      assertEquals(await client.checkpoint("shop/in"), saved);
-      assertEquals(await client.committedPositions("shop/in"), offsets);
+      assertEquals(await reserved(), before);
+      assertEquals(
+        (await client.committedPositions("shop/in")).get(0)?.offset,
+        2n,
+      );
       await Deno.writeTextFile(path, "c\n", { append: true });
       assertEquals((await run("enable shop")).code, 0);
       await gets(3);

@@ -35,6 +35,8 @@ Deno.test("a restore sends again what came after the backup, while records wait"
   await run("backup restore night");
   for (const shop of shops) {
     shop.put(1);
+    // The healthy sink does not wait for the other one.
+    await shop.mail.gets(8);
     const [mail, book] = await shop.mended(8);
     assertEquals(mail, [...upTo(7), ...upTo(8).slice(2)], shop.id);
     // The waiting records arrive before their resends, so no old value wins.

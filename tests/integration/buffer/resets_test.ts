@@ -113,3 +113,25 @@ Deno.test("a buffer delivers what a producer sends after its ack, as a pipeline 
   const [mail] = await shop.mended(6);
   assertEquals(mail, [1, 1, 2, 3, 4, 3, 5, 5, 6]);
 });
+
+Deno.test("a buffer delivers a file that is read again after a reset, and after a restore", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await shop.apply(shop.file(), { buffer: { disk: { keep: "1h" } } });
+  await run(router, "backup create one");
+  const gotAfter = async (line: string, last: number) => {
+    const from = shop.mail.got.length;
+    await run(router, line);
+    shop.put(1);
+    await shop.mended(last);
+    return shop.mail.got.slice(from);
+  };
+  shop.put(2);
+  await shop.mended(2);
+  // The buffer goes back too, so it first sends what it keeps.
+  assertEquals(await gotAfter("backup restore one", 3), [1, 2, 1, 2, 3]);
+  assertEquals(
+    await gotAfter("offsets reset shop/in.to-buffer --to earliest --yes", 4),
+    [1, 2, 3, 4],
+  );
+});
