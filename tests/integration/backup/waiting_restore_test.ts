@@ -21,7 +21,9 @@ Deno.test("a restore sends again what came after the backup, while records wait"
     await shop.apply(shop.file());
     shop.put(2);
     await shop.mended(2);
-    await until(async () => /\b16\b/.test(await run(`offsets ${shop.id}/in`)));
+    await until(async () =>
+      /after 2 lines/.test(await run(`offsets ${shop.id}/in`))
+    );
   }
   await run("backup create night");
   for (const shop of shops) {

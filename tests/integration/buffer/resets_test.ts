@@ -135,3 +135,17 @@ Deno.test("a buffer delivers a file that is read again after a reset, and after 
     [1, 2, 3, 4],
   );
 });
+
+Deno.test("behind a buffer, dedupe by the idempotency key drops what is sent again after its ack", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await shop.applyStages([
+    { id: "in", source: "orders" },
+    { id: "once", dedupe: { key: "idempotency_key", within: "1h" } },
+  ], { buffer });
+  await send(router, 1);
+  await send(router, 1, 2);
+  await shop.mended(2);
+  await send(router, 2, 1, 3);
+  assertEquals(await shop.mended(3), [[1, 2, 3], [1, 2, 3]]);
+});
