@@ -220,7 +220,7 @@ Deno.test("disablePipeline() with drain waits for records in flight", async () =
 Deno.test("getClusterStatus() returns the state of all nodes from any node", async () => {
   await using cluster = await StateCluster.start(3, steadyLead);
   const leader = await cluster.raft.leader();
-  await cluster.node(leader).replicated.upToDate();
+  for (const id of cluster.ids) await cluster.node(id).replicated.upToDate();
   for (const id of cluster.ids) {
     const status = await call(cluster.node(id), "getClusterStatus", {});
     assertEquals(status.nodeId, BigInt(id));
@@ -240,6 +240,8 @@ Deno.test("getClusterStatus() shows which nodes are down, and that there is no l
   await using cluster = await StateCluster.start(3);
   const leader = await cluster.raft.leader();
   const [follower, third] = cluster.ids.filter((id) => id !== leader);
+  // An election needs only one of the two, so the other may not know its result yet.
+  await cluster.node(follower!).replicated.upToDate();
   await cluster.crash(third!);
   const health = async (id: number) =>
     (await call(cluster.node(id), "getClusterStatus", {})).health;
