@@ -4,6 +4,7 @@
  * so that no two records wait for each other.
  */
 import type { CompiledStage } from "../../topology/types.ts";
+import type { Giver } from "./receipts.ts";
 
 /** Watches one record. */
 export interface Watcher {
@@ -11,6 +12,8 @@ export interface Watcher {
   earlier?: Watcher | undefined;
   /** The slots of the records that wait for this outcome. */
   readonly duplicates?: { readonly slots: ReadonlySet<number> } | undefined;
+  /** The stage that will remember the record once it is settled. Undefined if it will not. */
+  readonly awaitedAt?: Giver | undefined;
   /** The record has ended at this stage without arriving: it is a dead letter, dropped or skipped. */
   missed(stage: CompiledStage): void;
   /** All branches that are left of the record wait at these dedupe stages. `isKept` is false if it will be rejected. */
@@ -41,6 +44,13 @@ export class WatchedRecords {
       }
     }
     return !behind.has(watchedSlot);
+  }
+
+  /** The stages that will remember the record once it is settled. */
+  *stagesAwaiting(slot: number): Iterable<Giver> {
+    for (let each = this.#watchers[slot]; each; each = each.earlier) {
+      if (each.awaitedAt) yield each.awaitedAt;
+    }
   }
 
   /** `stage` is the very object of the running pipeline, which tells it from the stages of other pipelines. */

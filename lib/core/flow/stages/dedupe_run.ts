@@ -18,6 +18,7 @@ import { keyReader, type ReadKey } from "../../dedupe/record_keys.ts";
 import { reachable } from "../../topology/graph.ts";
 import { targetsOf } from "../../topology/route.ts";
 import type { CompiledStage, DedupeSettings } from "../../topology/types.ts";
+import type { Giver } from "../acks/receipts.ts";
 import type { Watcher } from "../acks/watched_records.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
 import type { KeyMemory } from "../ports.ts";
@@ -66,6 +67,7 @@ class Duplicates {
 
 /** The part of the stage that its first records need. */
 interface Owner {
+  readonly giver: Giver;
   /** True for the stage and all stages behind it. */
   leadsTo(stage: CompiledStage): boolean;
   /** True for the stages behind it. */
@@ -96,6 +98,10 @@ class First implements Watcher, RecordClaim {
     this.slot = slot;
     this.digest = digest;
     this.identity = identity;
+  }
+
+  get awaitedAt(): Giver | undefined {
+    return this.#isMissed || this.#hasEnded ? undefined : this.owner.giver;
   }
 
   missed(stage: CompiledStage): void {
@@ -150,6 +156,7 @@ export class DedupeRun {
     const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
     const behind = reachable(next, [stage.settings.index]);
     this.#owner = {
+      giver: stage.giver,
       leadsTo: (other) =>
         behind.has(other.index) &&
         stage.run.pipeline.stages[other.index] === other,
