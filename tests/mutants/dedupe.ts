@@ -8,6 +8,17 @@ function inFlows(name: string, file: string, from: string, to: string): Mutant {
   return { name, job, edits: [{ file, from, to }] };
 }
 
+function inResets(
+  name: string,
+  file: string,
+  from: string,
+  to: string,
+  filter: string,
+): Mutant {
+  const job = "integration/dedupe/resets";
+  return { name, job, filter, edits: [{ file, from, to }] };
+}
+
 export const dedupeMutants: readonly Mutant[] = [
   {
     name: "dedupe in a cluster asks no other router",
@@ -43,15 +54,6 @@ export const dedupeMutants: readonly Mutant[] = [
       file: "lib/core/dedupe/record_keys.ts",
       from: "buffered && repeatsKeys(buffered)",
       to: "buffered?.keysByContent",
-    }],
-  },
-  {
-    name: "dedupe behind a buffer drops what a reset of the producer sends",
-    job: "lib/core/flow/stages/key_owners",
-    edits: [{
-      file: "lib/core/flow/stages/key_owners.ts",
-      from: "if (this.#epoch === 0) return false;",
-      to: "return false;",
     }],
   },
   {
@@ -93,23 +95,62 @@ export const dedupeMutants: readonly Mutant[] = [
     "endCrossedWaits(usedRuns, this.#context.tracker);",
     "",
   ),
+  inResets(
+    "dedupe drops what a reset of a polled function brings back",
+    "lib/router/handlers/checkpoint/reset_keys.ts",
+    "return next === 0n ||",
+    "return next !== 0n &&",
+    "a reset brings",
+  ),
+  inResets(
+    "dedupe behind a buffer drops what a reset of the source sends",
+    "lib/router/handlers/checkpoint/reset_keys.ts",
+    "[sourceId, ...readerIds]",
+    "[sourceId]",
+    "a reset brings",
+  ),
+  inResets(
+    "dedupe forgets its keys at a reset to the end",
+    "lib/router/handlers/checkpoint/reset_keys.ts",
+    "each.offset >= next",
+    "each.offset + 1n >= next",
+    "a shared producer",
+  ),
+  inResets(
+    "dedupe drops what a service sends that was away at its reset",
+    "lib/router/handlers/checkpoint/reset_keys.ts",
+    "registered || takers.length > 0",
+    "registered || takers.length >= 0",
+    "a service that is away",
+  ),
+  inResets(
+    "dedupe drops the resend of a record that was in flight at the reset",
+    "lib/core/flow/admission/source_session.ts",
+    "    batch.takenAt = context.ports.keys?.lastNumber?.();\n",
+    "",
+    "that wait before the stage",
+  ),
+  inResets(
+    "dedupe keeps the keys that came after a restored backup",
+    "lib/core/dedupe/key_eras.ts",
+    "entry && nowMs - entry.ageMs < untilMs",
+    "entry",
+    "a restore forgets",
+  ),
+  inResets(
+    "dedupe loses the keys from before a restored backup",
+    "lib/router/handlers/cluster/backup_handler.ts",
+    "atMs: head.createdAtMs }",
+    "atMs: 0 }",
+    "a restore forgets",
+  ),
   {
-    name: "dedupe forgets what has arrived since a reset of the producer",
-    job: "integration/dedupe/dedupe",
-    filter: "also over a restart",
+    name: "dedupe loses its eras in a restore",
+    job: "integration/dedupe/resets_cluster",
     edits: [{
-      file: "lib/core/flow/stages/dedupe_run.ts",
-      from: "this.#owners.save();",
-      to: "",
-    }],
-  },
-  {
-    name: "dedupe takes the notes of an earlier reset for the latest",
-    job: "lib/core/flow/stages/key_owners",
-    edits: [{
-      file: "lib/core/flow/stages/key_owners.ts",
-      from: "digest.a ^ this.#epoch",
-      to: "digest.a",
+      file: "lib/core/net/access/checkpoint_kinds.ts",
+      from: 'of a dedupe stage",\n    outlastsRestore: true,',
+      to: 'of a dedupe stage",',
     }],
   },
   {

@@ -10,6 +10,7 @@ import type { LateCause } from "../../base/gateway.ts";
 import type { RetryPolicy } from "../../base/retry.ts";
 import type { Lease } from "../cluster/consensus/node_lease.ts";
 import type { Clock } from "../../base/clock.ts";
+import type { KeyEra } from "../dedupe/key_eras.ts";
 import type { KeyAnswer, KeyQuestion } from "../dedupe/key_questions.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../topology/types.ts";
@@ -278,8 +279,10 @@ export interface KeyMemory {
 export interface KeyPort {
   /** The clock for the times of keys. @default the clock of the flow */
   readonly clock?: Clock;
-  /** The epoch of the latest reset of a pipeline's source, in any partition. @default 0 */
-  latestEpoch?(pipelineId: string, sourceName: string): number;
+  /** Returns a function that reads the present eras of a stage. @default `firstEras` */
+  erasOf?(pipelineId: string, stageId: string): () => readonly KeyEra[];
+  /** Each era that begins later has a higher number. */
+  lastNumber?(): number;
   /** The memory that all versions of a stage share. It gets these limits. */
   memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory;
 }

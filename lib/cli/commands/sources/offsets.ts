@@ -93,7 +93,7 @@ async function resetToNumber(call: Call, next: bigint): Promise<void> {
   await using checkpoints = await session.checkpoints();
   const { partitions, since, warnings = [] } = next === 0n
     ? await checkpoints.resetToStart(sourceId, options)
-    : { partitions: await checkpoints.resetOffset(sourceId, next, options) };
+    : await checkpoints.resetToNumber(sourceId, next, options);
   const start = since ? `${since}, the time in "since"` : "its beginning";
   const place = next === 0n ? start : `record ${next}`;
   for (const each of partitions) {

@@ -10,6 +10,8 @@ import { BackupReader } from "./backup_format.ts";
 /** The summary of a backup. */
 export interface CheckedBackup {
   readonly head: BackupHead;
+  /** The number of its last command. */
+  readonly commands: number;
   readonly services: number;
   readonly pipelines: number;
   readonly pipelineIds: ReadonlySet<string>;
@@ -31,10 +33,12 @@ export class BackupCheck {
   /** Finishes the check after the last byte. */
   finish(): CheckedBackup {
     const { head } = this.#reader;
-    const { services, pipelines } = this.#builder.finish().tables;
+    const { tables: { services, pipelines }, commands } = this.#builder
+      .finish();
     const stored = pipelines.list();
     return {
       head,
+      commands,
       services: services.size,
       pipelines: pipelines.size,
       pipelineIds: new Set(stored.map(({ pipelineId }) => pipelineId)),

@@ -71,6 +71,11 @@ export class State {
     this.level = level;
   }
 
+  /** The number of the last command. A later reset or restore has a higher one. */
+  get lastNumber(): number {
+    return this.#commands;
+  }
+
   /** The number of the latest restore, or 0. Later epochs of resets are higher. */
   get restoredAt(): number {
     return Math.max(this.#restoredAt, notedRestore(this.checkpoints));

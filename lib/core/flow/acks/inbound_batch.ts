@@ -93,7 +93,7 @@ export interface FreshRanges {
 
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `hasSender`, `restoredAt`, `rewound` and `passages`. */
+/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `hasSender`, `restoredAt`, `takenAt`, `rewound` and `passages`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -125,6 +125,8 @@ export class InboundBatch {
   hasSender = false;
   /** As in the OffsetPort, when the batch came from its source. */
   restoredAt = 0;
+  /** The `lastNumber` of the KeyPort, when the batch came from its source. Undefined for replayed dead letters. */
+  takenAt: number | undefined;
   rewound: Rewound | undefined;
   /** By place: what the records had behind them in the last read of their source. */
   passages: readonly (Passage | undefined)[] | undefined;

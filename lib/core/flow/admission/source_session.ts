@@ -294,6 +294,7 @@ export class SourceSession implements BatchSender {
     const { replays, freshPartition } = this.traits;
     const batch = new InboundBatch(this, view, context);
     batch.restoredAt = context.ports.offsets.restoredAt?.() ?? 0;
+    batch.takenAt = context.ports.keys?.lastNumber?.();
     batch.hasSender = this.#hasSenders;
     batch.rewound = this.#listener.rewound;
     if (isPushed && !replays) batch.checksums = "computed";

@@ -12,6 +12,7 @@ import { log } from "../../../base/log.ts";
 import { BatchView } from "../../records/batch_view.ts";
 import type { Digest } from "../../dedupe/digest.ts";
 import { FirstRecords } from "../../dedupe/first_records.ts";
+import type { SeenKeys } from "../../dedupe/key_eras.ts";
 import type { Claim } from "../../dedupe/key_questions.ts";
 import { KeyTable } from "../../dedupe/key_table.ts";
 import { keyReader, type ReadKey } from "../../dedupe/record_keys.ts";
@@ -29,12 +30,15 @@ import type { StageScope } from "./stage_scope.ts";
 import { noteError } from "./stage_errors.ts";
 import type { Rewound } from "../acks/inbound_batch.ts";
 import { KeyOwners } from "./key_owners.ts";
+import { KeySight } from "./key_sight.ts";
 
 /** A record with the digest of its key. */
 interface Keyed {
   readonly buffer: RecordBuffer;
   readonly index: number;
-  readonly digest: Digest;
+  /** Without its era. */
+  readonly key: Digest;
+  readonly seen: SeenKeys;
   next: Keyed | undefined;
 }
 
@@ -87,6 +91,8 @@ class First implements Watcher, RecordClaim {
   /** As in `KeyOwners`. */
   lasting: number | undefined;
   rewound: Rewound | undefined;
+  /** True if the record owned its key already. */
+  isKnown = false;
   owner: Owner;
   /** True while its record is on the way back to the stage. After the edit, it may never come with this key. */
   isAway = false;
@@ -121,6 +127,11 @@ class First implements Watcher, RecordClaim {
   }
 }
 
+/** A retry of the record that owns a key is no duplicate. */
+function isOther(owner: number | undefined, identity: number): boolean {
+  return owner !== undefined && owner !== identity;
+}
+
 type Firsts = Map<number, First> | undefined;
 
 // Shared by all stages. A stage does not wait while it uses it.
@@ -135,6 +146,7 @@ export class DedupeRun {
   readonly #clock: Clock;
   readonly #readKey: ReadKey;
   readonly #owners: KeyOwners;
+  readonly #sight: KeySight;
   readonly #owner: Owner;
   readonly #inFlight: FirstRecords<First> = new FirstRecords();
   /** The first records that have duplicates. A status need not look at the others. */
@@ -152,7 +164,10 @@ export class DedupeRun {
     this.#settings = settings;
     this.#clock = ports.keys?.clock ?? ports.clock;
     this.#readKey = keyReader(settings.key);
-    this.#owners = new KeyOwners(stage.run, settings, stage.settings.id);
+    this.#owners = new KeyOwners(pipeline, settings);
+    this.#sight = new KeySight(
+      ports.keys?.erasOf?.(pipeline.id, stage.settings.id),
+    );
     const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
     const behind = reachable(next, [stage.settings.index]);
     this.#owner = {
@@ -180,8 +195,8 @@ export class DedupeRun {
 
   /** Forwards, drops or holds each record. */
   add(buffer: RecordBuffer, records: Records): void {
-    this.#owners.lookForReset();
-    const { view } = buffer;
+    this.#sight.lookAtEras();
+    const { view } = buffer, { tracker } = this.#stage.run.context;
     const indexes = records === "all" ? firstPositions(view.count) : records;
     for (const index of indexes) join.add(view, index);
     const bytes = join.batch("");
@@ -190,9 +205,10 @@ export class DedupeRun {
     const dropped: number[] = [];
     const firsts = this.#newFirsts();
     const passed = indexes.filter((index, n) => {
-      const digest = this.#readKey(batch, n);
-      if ("reason" in digest) return this.#hasNoKey(digest.reason);
-      const record = { buffer, index, digest, next: undefined };
+      const key = this.#readKey(batch, n);
+      if ("reason" in key) return this.#hasNoKey(key.reason);
+      const seen = this.#sight.of(tracker.originOf(buffer.slots[index]!));
+      const record = { buffer, index, key, seen, next: undefined };
       return this.#passes(record, dropped, firsts);
     });
     returnBytes(bytes);
@@ -272,27 +288,27 @@ export class DedupeRun {
     return this.claims.areNeeded ? new Map() : undefined;
   }
 
-  /** A retry of the record that owns a key is no duplicate. */
   #isDuplicate(digest: Digest, identity: number): boolean {
     // The stored keys can correct the clock, so they are opened first.
     const owner = this.#keys.table.ownerOf(digest, this.#clock.nowMs());
-    return owner !== undefined && owner !== identity;
+    return isOther(owner, identity);
   }
 
   /** If the record does not pass, it waits, or its slot is added to `dropped`. */
   #passes(record: Keyed, dropped: number[], firsts: Firsts): boolean {
-    const { buffer, index, digest } = record;
+    const { buffer, index, key, seen } = record, digest = seen.digestOf(key);
     const { tracker } = this.#stage.run.context;
     const slot = buffer.slots[index]!;
     const origin = tracker.originOf(slot), { rewound } = origin.batch;
-    const nowMs = this.#clock.nowMs();
-    const identity = this.#owners.identityOf(origin, digest, nowMs);
+    const { table } = this.#keys, nowMs = this.#clock.nowMs();
+    const identity = this.#owners.identityOf(origin);
+    const owner = seen.ownerOf(table, key, nowMs);
     const hasPassed = rewound &&
       this.#owners.hasPassed(digest, rewound, nowMs);
     const first = this.#inFlight.get(digest);
     // The parts of one record share its ack, so they need not wait for each other.
     const isPart = first?.slot === slot && !first.isAway;
-    if (this.#isDuplicate(digest, identity) || isPart || hasPassed) {
+    if (isOther(owner, identity) || isPart || hasPassed) {
       dropped.push(slot);
       return false;
     }
@@ -300,6 +316,7 @@ export class DedupeRun {
       const watcher = new First(this.#owner, slot, digest, identity);
       watcher.lasting = this.#owners.lastingOf(origin);
       watcher.rewound = rewound;
+      watcher.isKnown = owner !== undefined;
       this.#inFlight.add(watcher);
       tracker.watch(slot, watcher);
       firsts?.set(index, watcher);
@@ -335,15 +352,12 @@ export class DedupeRun {
   }
 
   /** A settled record adds no key. A rewind passes hours in seconds, and new records for the other sinks would count as duplicates. */
-  #arrived({ digest, identity, lasting = identity, rewound }: First): void {
-    const nowMs = this.#clock.nowMs();
-    if (!rewound || rewound.isUnsettled) {
-      this.#owners.noteArrived(digest, nowMs);
-      this.#remember(digest, lasting, 0);
-    }
-    if (!rewound) return;
-    if (this.#keys.table.ownerOf(digest, nowMs) === undefined) return;
-    this.#owners.notePassed(digest, rewound, nowMs);
+  #arrived(first: First): void {
+    const { digest, identity, lasting = identity, rewound } = first;
+    const learns = !rewound || rewound.isUnsettled;
+    if (learns) this.#remember(digest, lasting, 0);
+    if (!rewound || !learns && !first.isKnown) return;
+    this.#owners.notePassed(digest, rewound, this.#clock.nowMs());
   }
 
   #remember(digest: Digest, owner: number, ageMs: number): void {
@@ -365,7 +379,6 @@ export class DedupeRun {
   #catchUp(): void {
     this.#isDue = false;
     this.#memory?.save();
-    this.#owners.save();
     const dropped: number[] = [];
     for (const duplicates of this.#released.splice(0)) {
       this.#decideAgain(duplicates, dropped);
@@ -392,8 +405,9 @@ export class DedupeRun {
    * Lets the other duplicates wait for a record that has just passed, all in one step. Deciding about each of them
    * would take quadratic time if the sink refuses the key. A record with a further branch could wait for one of them.
    */
-  #inherits({ buffer, index, digest }: Keyed, others: Duplicates): boolean {
-    const first = this.#inFlight.get(digest)!, slot = buffer.slots[index]!;
+  #inherits({ buffer, index, key, seen }: Keyed, others: Duplicates): boolean {
+    const first = this.#inFlight.get(seen.digestOf(key))!,
+      slot = buffer.slots[index]!;
     const { tracker } = this.#stage.run.context;
     if (first.slot !== slot || !tracker.hasOneBranch(slot)) return false;
     first.duplicates = others;

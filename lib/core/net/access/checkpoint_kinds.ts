@@ -33,7 +33,14 @@ export interface SourceKind extends CheckpointKind {
 /** The comment of each kind names the file with its stored form. */
 export const clusterKinds: Readonly<
   Record<
-    "notes" | "holders" | "letters" | "spares" | "files" | "restore" | "turns",
+    | "notes"
+    | "holders"
+    | "letters"
+    | "spares"
+    | "files"
+    | "eras"
+    | "restore"
+    | "turns",
     ClusterKind
   >
 > = {
@@ -57,6 +64,12 @@ export const clusterKinds: Readonly<
   files: {
     prefix: "conveyor/files/",
     holds: "the place of a stage's files",
+    outlastsRestore: true,
+  },
+  // stored_eras.ts
+  eras: {
+    prefix: "conveyor/eras/",
+    holds: "the resets and restores of a dedupe stage",
     outlastsRestore: true,
   },
   // last_restore.ts

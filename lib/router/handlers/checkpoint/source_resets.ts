@@ -24,6 +24,7 @@ import {
   startCheckpoint,
   storedCursor,
 } from "../../hosting/stages/start_cursors.ts";
+import { withNextEras } from "../../hosting/stages/stored_eras.ts";
 import { commitOffsets } from "../../../core/cluster/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../../core/cluster/consensus/replicated_state.ts";
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
@@ -32,6 +33,13 @@ import { hostedPlans } from "../../../pipelines/plan/stored_plan.ts";
 import { audit } from "../audit.ts";
 import { holdsIn } from "./offset_maps.ts";
 import { requestIdOf } from "../request_id.ts";
+import {
+  forgottenKeys,
+  keptKeys,
+  movesBackInTime,
+  movesBackTo,
+  type ResetKeys,
+} from "./reset_keys.ts";
 import { rewind, type RewindParts } from "./source_rewinds.ts";
 import { keepsSettled } from "../../../pipelines/plan/checks/rewind_checks.ts";
 import { readerSuffix } from "../../../core/topology/buffer_stages.ts";
@@ -83,11 +91,15 @@ export class SourceResets {
     if (this.#host) {
       await checkResetOfTotals(this.#host, state, sourceId, started);
     }
+    const keys = this.#keysAfter(
+      sourceId,
+      movesBackTo(state, sourceId, partition, next),
+    );
     await this.#saveStarts(sourceId, started, new Map(), context.signal);
     const resumed = started.filter((it) => storedCursor(state, sourceId, it));
     await this.#giveOffsets(sourceId, resumed);
     const { holds } = holdsIn(state, sourceId, partition);
-    await this.#reset({ sourceId, partitions, next }, context);
+    await this.#reset({ sourceId, partitions, next }, keys, context);
     audit(context, "offsets reset", { source: sourceId });
     const { epochs } = holdsIn(state, sourceId, partition);
     // The reset has removed the holds, but its source may continue without a restart.
@@ -102,6 +114,7 @@ export class SourceResets {
     return {
       partitions: Object.keys(epochs).map(Number),
       since: sinceOf(state, sourceId),
+      warnings: [...keys.warnings],
     };
   }
 
@@ -116,14 +129,18 @@ export class SourceResets {
     }
     const { cursors, warning } = await findTime(this.#host, state, request);
     const partitions = [...cursors.keys()];
+    const keys = this.#keysAfter(
+      sourceId,
+      movesBackInTime(state, sourceId, time, cursors),
+    );
     await this.#saveStarts(sourceId, partitions, cursors, context.signal);
     await this.#giveOffsets(sourceId, partitions);
-    await this.#reset({ sourceId, partitions, next: 0n }, context);
+    await this.#reset({ sourceId, partitions, next: 0n }, keys, context);
     audit(context, "offsets reset", { source: sourceId, to: time });
     const places = partitions.map((
       each,
     ) => [each, wordsOf(cursors.get(each)!) ?? `at ${time}`]);
-    const warnings = [warning, futureWarning(time)]
+    const warnings = [warning, futureWarning(time), ...keys.warnings]
       .filter((each) => each !== undefined);
     return { cursors: Object.fromEntries(places), warnings };
   }
@@ -136,6 +153,12 @@ export class SourceResets {
       throw invalidArgument("only", "must name at least one sink", []);
     }
     return rewind(this.#parts, request, context);
+  }
+
+  #keysAfter(sourceId: string, movesBack: boolean): ResetKeys {
+    return movesBack
+      ? forgottenKeys(this.#replicated.state, this.#parts.services, sourceId)
+      : keptKeys;
   }
 
   /** A reset needs an offset. A partition lacks one without delivered records, or after a kill behind its first cursor. */
@@ -192,13 +215,20 @@ export class SourceResets {
 
   async #reset(
     resetOffsets: ResetOffsets,
+    { eras }: ResetKeys,
     context: CallContext,
   ): Promise<void> {
-    await this.#replicated.change(
-      `reset the offsets of source "${resetOffsets.sourceId}"`,
-      { resetOffsets },
+    await withNextEras(
+      this.#replicated,
+      eras,
       context.signal,
-      requestIdOf(context),
+      () =>
+        this.#replicated.change(
+          `reset the offsets of source "${resetOffsets.sourceId}"`,
+          { resetOffsets },
+          context.signal,
+          requestIdOf(context),
+        ),
     );
   }
 }

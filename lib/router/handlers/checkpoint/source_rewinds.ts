@@ -44,7 +44,7 @@ import { nameFrom, requestIdOf } from "../request_id.ts";
 export interface RewindParts {
   readonly replicated: ReplicatedState;
   readonly host?: ConnectorHost | undefined;
-  readonly services?: Pick<ServiceDirectory, "replicas"> | undefined;
+  readonly services?: Pick<ServiceDirectory, "replicas" | "source"> | undefined;
 }
 
 export interface WantedRewind {

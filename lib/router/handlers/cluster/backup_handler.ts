@@ -18,6 +18,11 @@ import { log } from "../../../base/log.ts";
 import { requiredString } from "../../../base/options.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import {
+  erasKey,
+  type NextEra,
+  withNextEras,
+} from "../../hosting/stages/stored_eras.ts";
+import {
   BackupCheck,
   type CheckedBackup,
 } from "../../../core/cluster/backup/backup_check.ts";
@@ -190,7 +195,13 @@ export class BackupHandler implements BackupHandlers {
           this.#replicated,
           this.#running.pending,
           context,
-          () => this.#restore(snapshotId, levelOf(plans), signal),
+          () =>
+            withNextEras(
+              this.#replicated,
+              erasOf(checked, plans),
+              signal,
+              () => this.#restore(snapshotId, levelOf(plans), signal),
+            ),
         );
         audit(context, "backup restore", {
           snapshot: snapshotId,
@@ -366,6 +377,20 @@ function secondsOf(ms: number): bigint {
 function plansIn({ configs }: CheckedBackup): readonly Plan[] {
   return configs.flatMap((config) => storedConfig(config) ?? [])
     .map((config) => new Plan(config));
+}
+
+/** Each dedupe stage of the backup forgets the keys that it has learned since. */
+function erasOf(
+  { commands, head }: CheckedBackup,
+  plans: readonly Plan[],
+): ReadonlyMap<string, NextEra> {
+  const backup = { number: commands, atMs: head.createdAtMs };
+  return new Map(
+    plans.flatMap(({ config }) =>
+      config.stages.filter(({ dedupe }) => dedupe)
+        .map(({ id }) => [erasKey(config.id, id), { backup }])
+    ),
+  );
 }
 
 /** Every member must support the levels of the backup's pipelines. */

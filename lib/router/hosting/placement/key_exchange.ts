@@ -23,7 +23,6 @@ import type { State } from "../../../core/cluster/state/state.ts";
 import { storedPlan } from "../../../pipelines/plan/stored_plan.ts";
 import type { KeyFile } from "../../../core/dedupe/key_file.ts";
 import { entryBytes, type KeyTable } from "../../../core/dedupe/key_table.ts";
-import { memoryIdsOf } from "../../../core/dedupe/memory_ids.ts";
 import type { ChannelPool } from "../../../core/net/channel_pool.ts";
 import type { DedupeFiles } from "../stages/dedupe_files.ts";
 import { KeyFeed } from "./key_feed.ts";
@@ -75,7 +74,7 @@ export class KeyExchange {
     for (const nodeId of nodeIds) this.#missed.delete(nodeId);
     await Promise.all(
       pipelines.flatMap(({ pipelineId, config }) =>
-        dedupeStagesIn(config).flatMap(memoryIdsOf).map((stageId) => {
+        dedupeStagesIn(config).map((stageId) => {
           const name = JSON.stringify([pipelineId, stageId, nodeIds]);
           if (!this.#queued.has(name)) {
             this.#last = this.#last.then(() => {
@@ -110,6 +109,8 @@ export class KeyExchange {
       const rule = `must have ${entryBytes} bytes for each key`;
       throw invalidArgument("arrived.entries", rule, entries.length);
     }
+    // A router of the last release also sends these notes, and would repeat a refused call for ever.
+    if (stage.stageId.endsWith("/since-reset")) return;
     const file = this.#presentFile(stage);
     if (!file) {
       throw new ConveyorError(
@@ -238,7 +239,7 @@ export class KeyExchange {
 
   #fileOf(pipeline: Readonly<Pipeline>, stageId: string): KeyFile | undefined {
     const { hosted } = storedPlan(pipeline).pipeline?.stages
-      .find(({ id }) => memoryIdsOf(id).includes(stageId))?.selector ?? {};
+      .find(({ id }) => id === stageId)?.selector ?? {};
     return hosted?.kind === "dedupe"
       ? this.#parts.files.memoryOf(pipeline.pipelineId, stageId, hosted)
       : undefined;

@@ -11,16 +11,16 @@ import { log } from "../../../base/log.ts";
 import { dedupeStagesIn } from "../../../core/cluster/state/pipeline_outline.ts";
 import type { State } from "../../../core/cluster/state/state.ts";
 import { KeyClock } from "../../../core/dedupe/key_clock.ts";
+import type { KeyEra } from "../../../core/dedupe/key_eras.ts";
 import { KeyFile } from "../../../core/dedupe/key_file.ts";
 import type { KeyLimits, KeyTable } from "../../../core/dedupe/key_table.ts";
-import { memoryIdsOf } from "../../../core/dedupe/memory_ids.ts";
-import { progressName } from "../../../core/flow/admission/progress_name.ts";
 import type { KeyPort } from "../../../core/flow/ports.ts";
 import { dedupeKeysMax } from "../../../core/limits.ts";
+import { erasIn, erasKey, type EraState } from "./stored_eras.ts";
 
 const namePattern = /^[\da-f]{32}\.keys(\.new)?$/;
 
-type KeyState = Pick<State, "pipelines" | "partitionHolds">;
+type KeyState = EraState & Pick<State, "pipelines" | "lastNumber">;
 
 export class DedupeFiles implements KeyPort {
   readonly clock: KeyClock = new KeyClock(systemClock);
@@ -69,10 +69,13 @@ export class DedupeFiles implements KeyPort {
     return file;
   }
 
-  latestEpoch(pipelineId: string, sourceName: string): number {
-    return [sourceName, progressName(sourceName, pipelineId)]
-      .flatMap((name) => this.#state.partitionHolds.list(name))
-      .reduce((latest, { epoch }) => Math.max(latest, epoch), 0);
+  erasOf(pipelineId: string, stageId: string): () => readonly KeyEra[] {
+    const key = erasKey(pipelineId, stageId);
+    return () => erasIn(this.#state, key);
+  }
+
+  lastNumber(): number {
+    return this.#state.lastNumber;
   }
 
   get isEmpty(): boolean {
@@ -106,7 +109,7 @@ export class DedupeFiles implements KeyPort {
 }
 
 function fileNames({ pipelineId, createdAtMs, config }: Pipeline): string[] {
-  return dedupeStagesIn(config).flatMap(memoryIdsOf)
+  return dedupeStagesIn(config)
     .map((stageId) => nameOf(pipelineId, createdAtMs, stageId));
 }
 

@@ -16,6 +16,7 @@ Deno.test("meaningOfKey() knows each stored key, with its source", () => {
       ["conveyor/letters/2", clusterKinds.letters],
       ["conveyor/spares/lot", clusterKinds.spares],
       ["conveyor/files/2/ab", clusterKinds.files],
+      ["conveyor/eras/ab", clusterKinds.eras],
       ["conveyor/restored", clusterKinds.restore],
       ["conveyor-turns/ab", clusterKinds.turns],
       ["shop/in/3/start/", start, "shop/in"],
@@ -34,5 +35,6 @@ Deno.test("a restore keeps what the routers' disks have", () => {
     "conveyor/letters/",
     "conveyor/spares/",
     "conveyor/files/",
+    "conveyor/eras/",
   ]);
 });
