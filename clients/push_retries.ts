@@ -176,9 +176,12 @@ function hashOf({ id }: Event): number {
 
 function digestOf(event: Event): string {
   const { id, recordType, key, payload, metadata, eventTime } = event;
-  return retryDigest(
-    [recordType ?? ""],
-    [id!.idempotencyKey, key, payload, recordCodec.encode({ eventTime })],
-    Object.entries(metadata ?? {}),
-  );
+  return retryDigest({
+    idempotencyKey: id!.idempotencyKey,
+    recordType,
+    key,
+    payload,
+    eventTime: recordCodec.encode({ eventTime }),
+    metadata: Object.entries(metadata ?? {}),
+  });
 }

@@ -132,9 +132,36 @@ export const bufferMutants: readonly Mutant[] = [
   {
     name: "buffer takes a record with other metadata for a repeat",
     edits: [{
+      file: "lib/base/retry_digest.ts",
+      from: "? !namesAttempt(value)",
+      to: "? false",
+    }],
+    job: "lib/connectors/shared/buffer/unpacker",
+  },
+  {
+    name: "buffer delivers a late write behind newer ones",
+    edits: [{
+      file: "lib/connectors/jetstream/sink.ts",
+      from: "share, bytesMax, after))",
+      to: "share, bytesMax))",
+    }],
+    job: "integration/buffer/late_writes",
+  },
+  {
+    name: "buffer lets a clock decide that a record is late",
+    edits: [{
       file: "lib/connectors/shared/buffer/unpacker.ts",
-      from: "isContent(reader, tag)) {",
-      to: "tag === payloadTag) {",
+      from: "other.sequence > after && ",
+      to: "",
+    }],
+    job: "lib/connectors/shared/buffer/unpacker",
+  },
+  {
+    name: "buffer drops a record of the later of two writes",
+    edits: [{
+      file: "lib/connectors/shared/buffer/unpacker.ts",
+      from: " && other.mark > mark",
+      to: "",
     }],
     job: "lib/connectors/shared/buffer/unpacker",
   },

@@ -852,18 +852,8 @@ export const recordMutants: readonly Mutant[] = [{
     to: "      void onRestore;",
   }],
 }, {
-  name: "resets: a buffer drops what its source sends after a reset",
-  job: "integration/buffer/resets",
-  filter: "read again",
-  edits: [{
-    file: "lib/connectors/shared/buffer/unpacker.ts",
-    from: "let checksum = seed | 0;",
-    to: "let checksum = seed & 0;",
-  }],
-}, {
-  name: "resets: a buffer drops a resend after a restore",
-  job: "integration/buffer/resets",
-  filter: "read again",
+  name: "resets: a restore has no number",
+  job: "lib/router/note_restores",
   edits: [{
     file: "lib/core/cluster/state/state.ts",
     from: "      this.#restoredAt = this.#commands;\n",
@@ -871,30 +861,29 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "resets: a buffer drops the resend of a record that was in flight",
-  job: "integration/buffer/resets",
-  filter: "in flight",
+  job: "lib/core/flow/calls/write_mark",
   edits: [{
-    file: "lib/core/flow/calls/reset_mark.ts",
-    from: "!known.getOrInsertComputed(window, isPresent)",
-    to: "false",
+    file: "lib/core/flow/calls/write_mark.ts",
+    from: "known.getOrInsertComputed(window, isPresent)",
+    to: "true",
   }],
 }, {
-  name: "resets: a buffer drops what a producer sends after its ack",
+  name: "resets: a buffer drops what a source sends after its ack",
   job: "integration/buffer/resets",
   filter: "after its ack",
   edits: [{
-    file: "lib/core/flow/calls/reset_mark.ts",
-    from: "if (origin.hasSender) return batch.ownMark;",
-    to: "",
+    file: "lib/core/flow/calls/write_mark.ts",
+    from: "nextMark(clock.nowMs());",
+    to: "2 ** 50;",
   }],
 }, {
   name: "resets: a buffer takes two events of one write for the same",
   job: "integration/buffer/resets",
-  filter: "after its ack",
+  filter: "reports again",
   edits: [{
     file: "lib/connectors/shared/buffer/unpacker.ts",
-    from: "hasWriteMark(message);",
-    to: "false;",
+    from: "crc32cIn(view, reader.pos, reader.valueEnd) ^ mark",
+    to: "mark | 0",
   }],
 }, {
   name:

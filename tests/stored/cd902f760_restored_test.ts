@@ -46,5 +46,5 @@ Deno.test("a later snapshot has the number of a restore by cd902f760", () =>
     restore(state, [
       new BackupReader().push(await allOf(backups.download("later"))),
     ]);
-    assertEquals(state.latestReset("shop/in"), 4);
+    assertEquals(state.restoredAt, 4);
   }));

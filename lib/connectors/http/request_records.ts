@@ -75,12 +75,15 @@ export function identityOf(
   headers: Headers,
   body: Uint8Array,
 ): string | undefined {
-  const key = first?.id?.idempotencyKey;
-  return key && retryDigest(
-    [headers.get("content-type") ?? ""],
-    [key, body],
-    Object.entries(first.metadata ?? {}),
-  );
+  const idempotencyKey = first?.id?.idempotencyKey;
+  return idempotencyKey && retryDigest({
+    idempotencyKey,
+    recordType: first.recordType,
+    key: undefined,
+    payload: body,
+    eventTime: undefined,
+    metadata: Object.entries(first.metadata ?? {}),
+  }, headers.get("content-type") ?? "");
 }
 
 interface CheckedRows {

@@ -1,6 +1,7 @@
 /**
  * The writing side of the durable buffer. A record counts as written when the stream has confirmed
  * its message. Each partition has one publish at a time, so no message overtakes a failed one.
+ * A message whose outcome is unknown can still land late. Its stamp lets the reader drop it (see `Unpacker`).
  */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
@@ -142,6 +143,7 @@ class BufferWriter implements Writer {
         this.#stage,
       );
     }
+    const after = await this.#lastOfStream(nats);
     const write = new BufferWrite(batch);
     const outcomes = await Promise.allSettled(
       sharesOf(batch, partitions).map((share, partition) => {
@@ -149,7 +151,7 @@ class BufferWriter implements Writer {
         const subject = subjectOf(stream, this.#stage.stageId, partition);
         return this.#publishing.run(
           [subject],
-          () => this.#publish(nats, subject, share, write, call),
+          () => this.#publish(nats, subject, share, write, after, call),
         );
       }),
     );
@@ -158,11 +160,19 @@ class BufferWriter implements Writer {
     return write.failures(failure && this.#explainFull(failure.reason));
   }
 
+  /** Other routers write too, so only the stream knows what has had an ack before these records came. */
+  async #lastOfStream({ manager }: Nats): Promise<number> {
+    const { stream } = this.#options;
+    const info = await unlessMissing(manager.streams.info(stream));
+    return info?.state.last_seq ?? Infinity;
+  }
+
   async #publish(
     { publisher, payloadBytesMax }: Nats,
     subject: string,
     share: readonly number[],
     write: BufferWrite,
+    after: number,
     call: WriteCall,
   ): Promise<void> {
     const bytesMax = Math.min(
@@ -170,7 +180,7 @@ class BufferWriter implements Writer {
       this.#messageBytesMax,
       bufferMessageBytes,
     );
-    for (const message of pack(write.batch, share, bytesMax)) {
+    for (const message of pack(write.batch, share, bytesMax, after)) {
       const { bytes } = message;
       await call.checkLease?.();
       call.signal.throwIfAborted();

@@ -169,7 +169,7 @@ class BufferReader implements Reader {
         const batch = new BatchBuilder();
         const lefts = count === 0
           ? []
-          : unpacker.addNew(batch, message.data, count - unread, atMs)
+          : unpacker.addNew(batch, message.data, count - unread, atMs, sequence)
             .map((i) => count - 1 - i);
         releaseMessage(message.data);
         if (batch.count === 0) batch.release();

@@ -319,8 +319,6 @@ export interface OffsetPort {
   ): PartitionPosition | undefined;
   /** Number of partitions that are known to have a committed hold or epoch. @default none */
   heldPartitions?(): number;
-  /** Rises with each reset of the source, and with each restore. @default 0 */
-  latestReset?(sourceId: string): number;
   /** The number of the latest restore. @default 0 */
   restoredAt?(): number;
   /** Commits positions. A lower offset or an older epoch changes nothing. */

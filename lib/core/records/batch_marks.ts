@@ -39,15 +39,15 @@ export function seriesOf(batchId: string): number | undefined {
   return Number.isNaN(series) ? undefined : series;
 }
 
-/** A mark from here on belongs to one write. A lower one is the number of a reset or a restore. */
+/** A mark from here on belongs to one write. A stored mark can be lower: it is then the number of a reset. */
 export const writeMarkMin = 2 ** 32;
 
 /** The id of a write to a buffer. `mark` is that of `firstMarked`. */
-export function withResetMark(batchId: string, mark: number): string {
-  return mark === 0 ? batchId : `${batchId}~reset${mark}`;
+export function withWriteMark(batchId: string, mark: number): string {
+  return mark === 0 ? batchId : `${batchId}~write${mark}`;
 }
 
 /** The digits of that mark. Empty if there is none. */
-export function resetMarkIn(batchId: string): string {
-  return /~reset(\d+)$/.exec(batchId)?.[1] ?? "";
+export function writeMarkIn(batchId: string): string {
+  return /~write(\d+)$/.exec(batchId)?.[1] ?? "";
 }

@@ -9,7 +9,6 @@ export function offsetPort(
   return {
     committed: (...partition) => state.position(...partition),
     heldPartitions: () => state.partitionHolds.size,
-    latestReset: (sourceId) => state.latestReset(sourceId),
     restoredAt: () => state.restoredAt,
     commit,
   };

@@ -5,12 +5,16 @@ import { bufferWriter } from "../../../lib/connectors/jetstream/definition.ts";
 import { subjectOf } from "../../../lib/connectors/jetstream/subjects.ts";
 import { driver as writerDriver } from "../../../lib/connectors/jetstream/sink.ts";
 import { driver as readerDriver } from "../../../lib/connectors/jetstream/source.ts";
+import { withWriteMark } from "../../../lib/core/records/batch_marks.ts";
+import { BatchView } from "../../../lib/core/records/batch_view.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { batchCodec } from "../../fixtures/drivers/batches.ts";
 import {
   bytesOf,
   openSink,
   optionsOf,
   Reading,
+  recordOf,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import {
@@ -96,11 +100,16 @@ test(
   "buffer drops repeats in other batches and foreign messages, but no new record",
   async (server, options) => {
     await using writer = await openSink(writerDriver, options);
-    await writer.write(["a", "b"]);
+    const marked = (...texts: string[]) => {
+      const batchId = withWriteMark("1", 2 ** 50),
+        records = texts.map(recordOf);
+      return new BatchView(batchCodec.encode({ batchId, records }));
+    };
+    await writer.write(marked("a", "b"));
     await server.use(({ client }) =>
       client.publish(subjectOf("orders", "stage", 0), "hello")
     );
-    await writer.write(["a", "b", "b"]);
+    await writer.write(marked("a", "b", "b"));
     await writer.write(["number used again"]);
     await using reader = await openReader(readerDriver, options);
     assertEquals(payloadsOf(await readAfter(reader, undefined, 4)), [

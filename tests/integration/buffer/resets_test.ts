@@ -4,6 +4,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
+import { serveSource } from "@conveyor/grpc/connector";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { TwoSinks } from "../../fixtures/routers/two_sinks.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -148,4 +149,20 @@ Deno.test("behind a buffer, dedupe by the idempotency key drops what is sent aga
   await shop.mended(2);
   await send(router, 2, 1, 3);
   assertEquals(await shop.mended(3), [[1, 2, 3], [1, 2, 3]]);
+});
+
+Deno.test("a buffer delivers a state that a source service reports again", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  const service = await serveSource(async function* ({ sourceId, positions }) {
+    for (const [at, n] of [1, 2, 1, 3].entries()) {
+      const sequenceNumber = BigInt(at + 1), idempotencyKey = Uint8Array.of(n);
+      if (sequenceNumber < (positions.get(0) ?? 1n)) continue;
+      yield { id: { sourceId, sequenceNumber, idempotencyKey }, json: { n } };
+    }
+  }, { address: "127.0.0.1:0", signals: false });
+  const { url } = router.dialed.use(service);
+  await shop.apply({ source: { url } }, { buffer });
+  const [mail] = await shop.mended(3);
+  assertEquals(mail, [1, 2, 1, 3]);
 });

@@ -15,13 +15,13 @@ Deno.test("a later snapshot has each restore that another router has served", as
   for (const name of ["one", "two"]) {
     await backups.create(name);
     await backups.restore(name);
-    const mark = (await replicated.upToDate()).latestReset("orders");
+    const mark = (await replicated.upToDate()).restoredAt;
     assert(mark > before, `mark ${mark} comes after ${before}`);
     // A router's commands enter the log in their order, so this one follows the note.
     await replicated.change("wait", { commitOffsets: {} });
     const copy = new State();
     restore(copy, (await cluster.node(3).replicated.upToDate()).snapshot());
-    assertEquals(copy.latestReset("orders"), mark);
+    assertEquals(copy.restoredAt, mark);
     before = mark;
   }
 });

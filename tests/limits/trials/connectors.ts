@@ -158,7 +158,7 @@ function dropsRepeat(count: number, afterMs: number): boolean {
     }));
     return unpacker.addNew(
       new BatchBuilder(),
-      batchCodec.encode({ records }),
+      batchCodec.encode({ batchId: `${2 ** 50}`, records }),
       0,
       atMs,
     );

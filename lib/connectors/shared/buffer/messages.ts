@@ -1,6 +1,7 @@
 /**
  * The stored form of both buffers. A message is a serialized RecordBatch with records of one partition.
  * Its `batch_id` is the mark of its write (see `firstMarked`), and is absent without one. It comes first.
+ * In NATS, a field that RecordBatch lacks can follow the mark (see `WriteStamp`).
  * Later versions must read these messages and choose the same partitions.
  */
 import { FieldReader, varintSize } from "../../../../proto/field_reader.ts";
@@ -9,7 +10,7 @@ import { WireError } from "../../../../proto/wire.ts";
 import { takeBytes } from "../../../base/byte_pool.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
 import {
-  resetMarkIn,
+  writeMarkIn,
   writeMarkMin,
 } from "../../../core/records/batch_marks.ts";
 import type { BatchView } from "../../../core/records/batch_view.ts";
@@ -18,13 +19,23 @@ import { hashOfNames } from "../../../core/flow/lineage.ts";
 import { bufferMessageRecords } from "./limits.ts";
 
 /** RecordBatch.batch_id */
-export const markTag = 0x0a;
+const markTag = 0x0a;
 /** RecordBatch.records */
 export const recordTag = 0x12;
+/** The varint of field 1000. */
+const afterTag = 1_000 << 3;
 /** Record.id */
 export const idTag = 0x0a;
 
 const decoder = new TextDecoder();
+
+/** What a message says about its write. */
+export interface WriteStamp {
+  /** 0 if the message has no mark of one write. */
+  readonly mark: number;
+  /** The last number of the stream when the router had the records, and had not sent them yet. Infinity if unknown. */
+  readonly after: number;
+}
 
 export interface Packed {
   /** The indexes of its records in the batch. */
@@ -33,15 +44,16 @@ export interface Packed {
   readonly bytes: Uint8Array;
 }
 
-/** Packs the records of `share` into messages, in order. Only a message of one record can exceed `bytesMax`. */
+/** Packs the records of `share` into messages, in order. Only a message of one record can exceed `bytesMax`. `after` is as in `WriteStamp`. */
 export function* pack(
   batch: BatchView,
   share: readonly number[],
   bytesMax: number,
+  after: number = Infinity,
 ): Generator<Packed> {
-  const { starts, ends } = batch.records, mark = markOf(batch);
+  const { starts, ends } = batch.records, head = headOf(markOf(batch), after);
   for (let from = 0, to = 0; from < share.length; from = to) {
-    let size = sizeOfMark(mark);
+    let size = head.length;
     for (; to < share.length && to - from < bufferMessageRecords; to++) {
       const length = ends[share[to]!]! - starts[share[to]!]!;
       const larger = size + 1 + varintSize(length) + length;
@@ -49,25 +61,37 @@ export function* pack(
       size = larger;
     }
     const indexes = share.slice(from, to);
-    yield { indexes, bytes: joined(batch, indexes, size, mark) };
+    yield { indexes, bytes: joined(batch, indexes, size, head) };
   }
 }
 
-function sizeOfMark(mark: string): number {
-  return mark === "" ? 0 : 2 + mark.length;
+/** The bytes before the records. */
+function headOf(mark: string, after: number): Uint8Array {
+  const out = new ByteWriter();
+  if (mark === "") return out.written;
+  out.byte(markTag).byte(mark.length).text(mark);
+  if (after < Infinity) out.varint(afterTag).varint(after);
+  return out.written;
 }
 
-/** True if the mark of a sound message belongs to one write. */
-export function hasWriteMark(message: Uint8Array): boolean {
-  if (message[0] !== markTag) return false;
-  const digits = decoder.decode(message.subarray(2, 2 + message[1]!));
-  return Number(digits) >= writeMarkMin;
+/** The stamp of a sound message. */
+export function stampOf(message: Uint8Array): WriteStamp {
+  const reader = new FieldReader(message);
+  let mark = 0, after = Infinity;
+  if (reader.field() === markTag) {
+    mark = Number(
+      decoder.decode(message.subarray(reader.pos, reader.valueEnd)),
+    );
+    reader.skipValue(markTag);
+    if (reader.field() === afterTag) after = Number(reader.uint64());
+  }
+  return { mark: mark >= writeMarkMin ? mark : 0, after };
 }
 
 function markOf({ bytes }: BatchView): string {
   const reader = new FieldReader(bytes);
   if (bytes[0] !== markTag || !reader.next(markTag)) return "";
-  return resetMarkIn(
+  return writeMarkIn(
     decoder.decode(bytes.subarray(reader.pos, reader.valueEnd)),
   );
 }
@@ -77,15 +101,14 @@ function joined(
   { bytes, view, records: { starts, ends } }: BatchView,
   indexes: readonly number[],
   size: number,
-  mark: string,
+  head: Uint8Array,
 ): Uint8Array {
   const first = indexes[0]!, end = ends[indexes.at(-1)!]!;
   const start = starts[first]! - varintSize(ends[first]! - starts[first]!) - 1;
-  const isWhole = end - start === size - sizeOfMark(mark) &&
+  const isWhole = end - start === size - head.length &&
     bytes[start] === recordTag;
-  if (mark === "" && isWhole) return bytes.subarray(start, end);
-  const out = new ByteWriter(takeBytes(size));
-  if (mark !== "") out.byte(markTag).byte(mark.length).text(mark);
+  if (head.length === 0 && isWhole) return bytes.subarray(start, end);
+  const out = new ByteWriter(takeBytes(size)).raw(head);
   if (isWhole) return out.range(view, start, end).written;
   for (const i of indexes) {
     out.byte(recordTag).varint(ends[i]! - starts[i]!)

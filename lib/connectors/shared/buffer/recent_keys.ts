@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Recognises records that were written to a partition twice, by their idempotency keys. Message ids
- * cannot do that, because a source that sends records again forms other batches.
+ * Finds the earlier write of a record in a partition, by its idempotency key and a checksum. Message ids
+ * cannot do that, because a retry can form other messages.
  *
  * The keys that the router makes for one partition ascend. Such a key cannot be a repeat, so it is only appended:
  *
@@ -17,7 +17,14 @@ import { bufferRepeatMs } from "./limits.ts";
 /** A buffer does not look for repeats of records with a longer idempotency key. */
 const bufferRepeatKeyBytesMax = 512;
 
-/** Keeps two generations of keys, each with the checksum of its content, and drops the older one whole. */
+/** One message of a write. */
+export interface StoredWrite {
+  readonly mark: number;
+  /** Its number in a stream, or 0. */
+  readonly sequence: number;
+}
+
+/** Keeps two generations of keys, and drops the older one whole. */
 export class RecentKeys {
   readonly #keysMax: number;
   #older = new Generation();
@@ -30,16 +37,17 @@ export class RecentKeys {
 
   /**
    * Remembers a record that the buffer stored at `atMs`. Its idempotency key lies between `start` and `end`.
-   * Returns true if it is a repeat.
+   * Of the earlier writes with this key and checksum, it returns the first one with the highest mark.
    */
-  isRepeat(
+  add(
     view: DataView,
     start: number,
     end: number,
     checksum: number,
     atMs: number,
-  ): boolean {
-    if (end - start > bufferRepeatKeyBytesMax) return false;
+    write: StoredWrite,
+  ): StoredWrite | undefined {
+    if (end - start > bufferRepeatKeyBytesMax) return undefined;
     const ageMs = atMs - this.#newerSinceMs;
     if (ageMs > bufferRepeatMs || this.#newer.size >= this.#keysMax) {
       this.#turn(ageMs);
@@ -47,16 +55,20 @@ export class RecentKeys {
     }
     const newer = this.#newer, older = this.#older;
     const isHighest = newer.isAllBelow(view, start, end);
+    let earlier: StoredWrite | undefined;
     if (!isHighest || !older.isAllBelow(view, start, end)) {
-      const hash = crc32cIn(view, start, end) | 0;
+      const hash = crc32cIn(view, start, end) ^ checksum;
       const entry = newer.find(hash, view, start, end);
-      // After a reset of its offsets, a source can use a number again for another record.
-      if (entry > 0) return newer.swapChecksum(entry, checksum) === checksum;
-      const old = older.find(hash, view, start, end);
-      if (old > 0 && older.checksum(old) === checksum) return true;
+      earlier = newer.writes[entry] ??
+        older.writes[older.find(hash, view, start, end)];
+      if (earlier && earlier.mark >= write.mark) return earlier;
+      if (entry > 0) {
+        newer.writes[entry] = write;
+        return earlier;
+      }
     }
-    newer.add(view, start, end, checksum, isHighest);
-    return false;
+    newer.add(view, start, end, checksum, isHighest, write);
+    return earlier;
   }
 
   /** A busy partition uses the memory of its older generation again, and a quiet one frees it. */
@@ -72,6 +84,8 @@ export class RecentKeys {
 /** A hash table that makes no object for a key. Its entries count from 1. */
 class Generation {
   size = 0;
+  /** By entry. */
+  readonly writes: (StoredWrite | undefined)[] = [undefined];
   /** Pairs of a hash and an entry. At most half of them are used. */
   #slots: Int32Array = new Int32Array(2 * 16);
   readonly #keys = new ByteWriter();
@@ -88,7 +102,7 @@ class Generation {
       this.#compare(this.#highest, view, start, end) < 0;
   }
 
-  /** The entry with this key, or 0. */
+  /** The entry with this key, or 0. For equal keys, `hash` differs if their checksums do. */
   find(hash: number, view: DataView, start: number, end: number): number {
     while (this.#placed < this.size) this.#placeNext();
     const slots = this.#slots, mask = slots.length - 2;
@@ -107,6 +121,7 @@ class Generation {
     end: number,
     checksum: number,
     isHighest: boolean,
+    write: StoredWrite,
   ): void {
     const entry = ++this.size;
     if (entry === this.#ends.length) {
@@ -115,18 +130,8 @@ class Generation {
     }
     this.#ends[entry] = this.#keys.range(view, start, end).length;
     this.#checksums[entry] = checksum;
+    this.writes[entry] = write;
     if (isHighest) this.#highest = entry;
-  }
-
-  checksum(entry: number): number {
-    return this.#checksums[entry]! | 0;
-  }
-
-  /** Returns the earlier checksum. */
-  swapChecksum(entry: number, checksum: number): number {
-    const earlier = this.checksum(entry);
-    this.#checksums[entry] = checksum;
-    return earlier;
   }
 
   clear(): this {
@@ -154,7 +159,7 @@ class Generation {
     const entry = ++this.#placed, ends = this.#ends;
     if (4 * entry > this.#slots.length) this.#grow();
     const hash = crc32cIn(this.#keys.view, ends[entry - 1]!, ends[entry]!);
-    this.#place(hash | 0, entry);
+    this.#place(hash ^ this.#checksums[entry]!, entry);
   }
 
   #place(hash: number, entry: number): void {

@@ -1,14 +1,27 @@
-/** Turns the messages of one read into records of the buffer's reader. It makes no object for a record. */
+/**
+ * Turns the messages of one read into records of the buffer's reader. It makes no object for a record.
+ *
+ * It drops a record with one of two proofs. A **repeat** has the mark and the id of an earlier record. A **late** record
+ * was on its way to NATS while a later write stored the same key and content:
+ *
+ *   message 5   is the last of the stream when router 1 sends "open", and crashes
+ *   message 6   "open", which the shop has sent again to router 2
+ *   message 7   "paid"
+ *   message 8   "open" of router 1, stamped "after 5". So it was sent before message 6 had an ack, and is dropped
+ *
+ * A resend after that ack is stamped "after 6" or later. So no clock decides that two records are one. The marks, which
+ * are times, only choose the attempt that keeps its place.
+ */
 import { FieldReader } from "../../../../proto/field_reader.ts";
 import type { RecordId } from "../../../../proto/messages/common.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
-import { namesAttempt } from "../../../base/retry_digest.ts";
+import { contentSum } from "../../../base/retry_digest.ts";
 import type { BatchBuilder } from "../../../core/records/batch_builder.ts";
 import { BatchView } from "../../../core/records/batch_view.ts";
 import type { BufferOptions } from "../contract/definition.ts";
 import { bufferRepeatKeys } from "./limits.ts";
-import { hasWriteMark, idTag, markTag, recordTag } from "./messages.ts";
-import { RecentKeys } from "./recent_keys.ts";
+import { idTag, recordTag, stampOf, type WriteStamp } from "./messages.ts";
+import { RecentKeys, type StoredWrite } from "./recent_keys.ts";
 
 /** The fields of a Record. The reader gives a record a new id and a new ingestion time. */
 const typeTag = 0x12;
@@ -19,42 +32,37 @@ const eventTimeTag = 0x32;
 const cellsTag = 0xa2;
 /** RecordId.idempotency_key */
 const idempotencyKeyTag = 0x22;
-/** The name in an entry of the metadata. */
-const nameTag = 0x0a;
 
 export class Unpacker {
-  readonly #recent: RecentKeys;
+  /** By mark and id. */
+  readonly #written: RecentKeys;
+  /** By content. */
+  readonly #attempts: RecentKeys;
   readonly #addsIds: boolean;
 
   constructor({ partitions, id_metadata: addsIds }: BufferOptions) {
-    this.#recent = new RecentKeys(bufferRepeatKeys / partitions);
+    this.#written = new RecentKeys(bufferRepeatKeys / partitions);
+    this.#attempts = new RecentKeys(bufferRepeatKeys / partitions);
     this.#addsIds = addsIds;
   }
 
   /**
    * Adds the records of a sound message from index `from` on, without repeats, and returns their indexes.
-   * The buffer has stored the message at `atMs`.
+   * The buffer has stored the message at `atMs`. In a stream, the message has the number `sequence`.
    */
   addNew(
     batch: BatchBuilder,
     message: Uint8Array,
     from: number,
     atMs: number,
+    sequence: number = 0,
   ): number[] {
     const reader = new FieldReader(message), indexes: number[] = [];
     const withIds = this.#addsIds ? new BatchView(message) : undefined;
-    const mark = message[0] === markTag
-      ? crc32cIn(reader.view, 0, 2 + message[1]!)
-      : 0;
-    const isOfWrite = hasWriteMark(message);
+    const { mark, after } = stampOf(message);
+    const write = { mark, after, sequence };
     for (let i = 0; reader.next(recordTag); i++) {
-      // The repeat of a write has the same bytes. Other records of that write differ at least in their numbers.
-      const seed = isOfWrite
-        ? mark + crc32cIn(reader.view, reader.pos, reader.valueEnd)
-        : mark;
-      if (!this.#append(batch, reader, i < from, atMs, seed, isOfWrite)) {
-        continue;
-      }
+      if (!this.#append(batch, reader, i < from, atMs, write)) continue;
       indexes.push(i);
       if (withIds) batch.add({ metadata: idMetadata(withIds.id(i)) });
       else batch.end();
@@ -62,26 +70,25 @@ export class Unpacker {
     return indexes;
   }
 
-  /** Reads one record, and appends its parts unless it is settled or a repeat. With `isWhole`, `seed` covers its content. */
+  /** Reads one record, and appends its parts unless it is settled, a repeat, or late. */
   #append(
     batch: BatchBuilder,
     reader: FieldReader,
     isSettled: boolean,
     atMs: number,
-    seed: number,
-    isWhole: boolean,
+    write: WriteStamp & StoredWrite,
   ): boolean {
     const { view, valueEnd: end } = reader, { fields } = batch;
-    const fieldsBefore = fields.length;
+    const { mark, after } = write, fieldsBefore = fields.length;
     let once = 0, onceEnd = 0;
     let key = 0, keyEnd = 0;
     let payload = 0, payloadEnd = 0;
-    // A sum does not depend on the order of the metadata. With another mark, a record is no repeat.
-    let checksum = seed | 0;
+    let idSum = 0, content = 0;
     while (reader.pos < end) {
       const start = reader.pos;
       const tag = reader.field();
       if (tag === idTag) {
+        idSum = crc32cIn(view, reader.pos, reader.valueEnd) ^ mark;
         for (const idEnd = reader.valueEnd; reader.pos < idEnd;) {
           const inner = reader.field();
           if (inner === idempotencyKeyTag) {
@@ -93,16 +100,18 @@ export class Unpacker {
       }
       if (tag === keyTag) ({ pos: key, valueEnd: keyEnd } = reader);
       if (tag === payloadTag) ({ pos: payload, valueEnd: payloadEnd } = reader);
-      if (!isWhole && isContent(reader, tag)) {
-        checksum = checksum + crc32cIn(view, start, reader.valueEnd) | 0;
-      }
+      if (after < Infinity) content = content + contentSum(reader, tag) | 0;
       reader.skipValue(tag);
       if (isCopied(tag)) fields.range(view, start, reader.pos);
     }
     // Settled records are remembered too, because their repeats can follow.
-    if (
-      this.#recent.isRepeat(view, once, onceEnd, checksum, atMs) || isSettled
-    ) {
+    const isRepeat = mark > 0 &&
+      this.#written.add(view, once, onceEnd, idSum, atMs, write)?.mark === mark;
+    const other = isRepeat || after === Infinity
+      ? undefined
+      : this.#attempts.add(view, once, onceEnd, content, atMs, write);
+    const isLate = other && other.sequence > after && other.mark > mark;
+    if (isSettled || isRepeat || isLate) {
       fields.length = fieldsBefore;
       return false;
     }
@@ -111,17 +120,6 @@ export class Unpacker {
     batch.payload.range(view, payload, payloadEnd);
     return true;
   }
-}
-
-/** True if a repeat has the same value in the field that `reader` has just begun. Some sources set a new event time. */
-function isContent({ buf, pos, valueEnd }: FieldReader, tag: number): boolean {
-  if (tag !== metadataTag) {
-    return (tag === payloadTag || tag === typeTag || tag === keyTag) &&
-      pos < valueEnd;
-  }
-  // The names of an attempt are short, so one byte has their length.
-  return buf[pos] !== nameTag ||
-    !namesAttempt(buf, pos + 2, pos + 2 + buf[pos + 1]!);
 }
 
 function isCopied(tag: number): boolean {

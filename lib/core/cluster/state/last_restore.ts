@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * The number of the latest restore, as a checkpoint. Without it, a router that starts from a later snapshot would mark
- * its writes to a buffer unlike the others. Later versions must read it.
+ * The number of the latest restore, as a checkpoint. Without it, a router that starts from a later snapshot would not
+ * know of the restore. Later versions must read it.
  */
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Command } from "../../../../proto/messages/state.ts";

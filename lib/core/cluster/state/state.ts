@@ -109,12 +109,6 @@ export class State {
       : { offset, hold: held?.hold, epoch: held?.epoch ?? 0 };
   }
 
-  /** The latest epoch of a source, or `restoredAt` if that is higher. */
-  latestReset(sourceId: string): number {
-    return this.partitionHolds.list(sourceId)
-      .reduce((latest, { epoch }) => Math.max(latest, epoch), this.restoredAt);
-  }
-
   /** The holds that limit offsets of sources, and the epochs of resets. */
   get partitionHolds(): PartitionHoldsView {
     return this.#tables.partitionHolds;

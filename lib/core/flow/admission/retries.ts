@@ -138,12 +138,14 @@ export class Retries implements RetriedRecords {
     const number = key.length > 0
       ? ""
       : `${ids.partitions[place]}/${ids.sequence(place)}`;
-    const scope = `${this.#scopeOf(place).id}`;
-    return retryDigest(
-      [scope, number, view.recordTypes[place]!],
-      [key, view.key(place), view.payload(place), view.eventTime(place)],
-      view.metadata(place),
-    );
+    return retryDigest({
+      idempotencyKey: key,
+      recordType: view.recordTypes[place],
+      key: view.key(place),
+      payload: view.payload(place),
+      eventTime: view.eventTime(place),
+      metadata: view.metadata(place),
+    }, `${this.#scopeOf(place).id} ${number}`);
   }
 
   #scopeOf(place: number): Readonly<Scope> {

@@ -15,7 +15,7 @@ import {
   WriteStatus,
 } from "../../../../proto/messages/sink.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
-import { withResetMark } from "../../records/batch_marks.ts";
+import { withWriteMark } from "../../records/batch_marks.ts";
 import { RecordRewriter } from "../../records/record_rewriter.ts";
 import type { WriteResultView } from "../../../../proto/write_result_view.ts";
 import type { SinkStage } from "../../topology/types.ts";
@@ -49,9 +49,9 @@ export class SinkCall implements StageCall {
   readonly #instance: ServiceInstance<"sink">;
   readonly #isTagged: boolean;
   readonly #hasBlocks: boolean;
-  readonly #resetMark: number;
+  readonly #writeMark: number;
 
-  /** `stageHash` identifies the stage in lineages. Only a buffer gets a `resetMark`. */
+  /** `stageHash` identifies the stage in lineages. Only a buffer gets a `writeMark`. */
   constructor(
     settings: SinkStage,
     stageHash: number,
@@ -60,9 +60,9 @@ export class SinkCall implements StageCall {
     batch: LaneBatch,
     positions: Uint32Array,
     instance: ServiceInstance<"sink">,
-    resetMark = 0,
+    writeMark = 0,
   ) {
-    this.#resetMark = resetMark;
+    this.#writeMark = writeMark;
     this.#settings = settings;
     this.#stageHash = stageHash;
     this.#views = writes;
@@ -73,7 +73,7 @@ export class SinkCall implements StageCall {
       isConnector;
     const ids = callIds(batch, positions, isInOrder ? "in order" : "together");
     // A request with blocks has no id for the mark.
-    this.#hasBlocks = isConnector && resetMark === 0 && hasBlockRows(batch);
+    this.#hasBlocks = isConnector && writeMark === 0 && hasBlockRows(batch);
     // A sink that waits for full batches makes a file of each call.
     const mayCut = this.#hasBlocks && settings.batch.lingerMs === 0;
     this.positions = this.sent = mayCut
@@ -93,7 +93,7 @@ export class SinkCall implements StageCall {
       blockRequest(this.#batch, this.positions);
     if (blocks) return blocks;
     this.#join(changesKeys ? this.#withKeys(needsKeys) : undefined);
-    const id = withResetMark(batchId, this.#resetMark);
+    const id = withWriteMark(batchId, this.#writeMark);
     const request = join.writeRequest(serviceName, id, {
       requireAck: true,
       timeoutMs: retry.attemptTimeoutMs,

@@ -3,7 +3,7 @@ import { writerSuffix } from "../../topology/buffer_stages.ts";
 import { cachedIn, type IsCached, LookupCache } from "../calls/lookup_cache.ts";
 import { LookupCall } from "../calls/lookup_call.ts";
 import { RelayCall } from "../calls/relay_call.ts";
-import { firstMarked } from "../calls/reset_mark.ts";
+import { firstMarked } from "../calls/write_mark.ts";
 import { SinkCall } from "../calls/sink_call.ts";
 import type { PlanCall } from "../calls/stage_call.ts";
 import { TransformCall } from "../calls/transform_call.ts";

@@ -10,7 +10,8 @@ function repeatsIn(keysMax: number) {
   const recent = new RecentKeys(keysMax);
   return (key: string, checksum = -7, atMs = startMs) => {
     const view = constant(`..${key}..`);
-    return recent.isRepeat(view, 2, view.byteLength - 2, checksum, atMs);
+    const write = { mark: 1, sequence: 0 };
+    return !!recent.add(view, 2, view.byteLength - 2, checksum, atMs, write);
   };
 }
 
@@ -22,13 +23,13 @@ Deno.test("RecentKeys knows each key of two generations, and no other one", () =
   assertEquals(keys.slice(2_900, 3_000).filter((key) => isRepeat(key)), []);
 });
 
-Deno.test("RecentKeys takes a known key with another payload for a new record", () => {
+Deno.test("RecentKeys knows each checksum of a key", () => {
   const isRepeat = repeatsIn(1_000);
   assertEquals([1, 2, 2, 1].map((checksum) => isRepeat("a", checksum)), [
     false,
     false,
     true,
-    false,
+    true,
   ]);
 });
 
