@@ -150,9 +150,9 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     ],
     [
       "sends a reread to all sinks",
-      "lib/core/flow/pipelines/repair_routes.ts",
-      "if (!isOnWay || keyOf",
-      "if (keyOf",
+      "lib/core/flow/pipelines/record_dues.ts",
+      "{ closed, needsKey: true }",
+      "{ closed: new Map(), needsKey: true }",
     ],
     [
       "repairs keys that have not changed",

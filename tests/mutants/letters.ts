@@ -108,7 +108,7 @@ export const letterMutants: readonly Mutant[] = [
     filter: "has refused",
     edits: [{
       file: "lib/core/flow/admission/replay_receipts.ts",
-      from: "if (failure || refusal) continue;",
+      from: "failure || refusal || ",
       to: "",
     }],
   },

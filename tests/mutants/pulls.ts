@@ -85,14 +85,14 @@ export const pullMutants: readonly Mutant[] = [{
   edits: [{
     file: "lib/core/flow/acks/trail_rounds.ts",
     from: "ids === undefined) return passage",
-    to: 'ids === undefined || passage === "settled") return passage',
+    to: "ids === undefined || passage!.size > 4) return passage",
   }],
 }, {
   name: "pulls: a sink skips the records that its reset has not reached",
   job: "lib/core/flow/acks/read_trail",
   edits: [{
     file: "lib/core/flow/acks/trail_rounds.ts",
-    from: ".map((it) => withoutSinks(it, ids, sinks))",
+    from: ".map((it) => withoutSinks(it, ids, goals))",
     to: "",
   }],
 }, {
@@ -115,7 +115,7 @@ export const pullMutants: readonly Mutant[] = [{
   name: "pulls: a receipt counts for a sink of another pipeline",
   ...atStop,
   edits: [{
-    file: "lib/core/flow/acks/passage.ts",
+    file: "lib/core/flow/dues/passage.ts",
     from: "${place.pipeline.id} ",
     to: "",
   }],

@@ -23,11 +23,8 @@ export class RecordBuffer {
   readonly slots: Uint32Array;
   /** The lineage of each record, or one number if all have the same. */
   readonly lineage: number | Float64Array;
-  /**
-   * Which part of its source record each record is, or 0 if none is a part. Unlike a lineage, it depends only on the
-   * stages that split, so it stays the same if an edit adds or removes another stage.
-   */
-  parts: 0 | Float64Array = 0;
+  /** For each record, 1 if a stage has made several of its source record on its path. Undefined if none is such a part. */
+  parts: Uint8Array | undefined;
   /**
    * True if a connector of this router has found that each payload is JSON without a line end. The mark is in no
    * message, so no producer can set it, and the outputs of a stage lack it.
@@ -93,8 +90,8 @@ export class RecordBuffer {
     return typeof lineage === "number" ? lineage : lineage[index]!;
   }
 
-  partOf(index: number): number {
-    return this.parts === 0 ? 0 : this.parts[index]!;
+  isPart(index: number): boolean {
+    return this.parts?.[index] === 1;
   }
 
   partition(index: number): number {

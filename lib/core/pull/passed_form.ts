@@ -1,10 +1,11 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * The stored form of passed records: a line of JSON, and then 8 bytes for each record. These are its print in 6 bytes,
- * and the number of its passage in 2. Number 0 means none, 1 means settled, and the others count in `passages`.
+ * and the number of its passage in 2. Number 0 means none, and those from 2 on count in `passages`. Release 0.3.0
+ * wrote 1 for a settled record.
  */
-import type { Passage } from "../flow/acks/passage.ts";
 import type { PassedRecords } from "../flow/acks/trail_rounds.ts";
+import { type Passage, settled } from "../flow/dues/passage.ts";
 
 /** Records that the cluster stores for the next read of a partition, and the size of their passages. Later records come again. */
 export const passedRecordsMax = 115_000;
@@ -28,12 +29,13 @@ export function encodePassed(
   );
   /** By the JSON of a passage. */
   const numbers = new Map<string, number>();
+  const texts = new Map<Passage, string>();
   let length = 0, headBytes = 0;
   for (let at = 0; length < body.byteLength; at++, length += recordBytes) {
     const passage = passages[at];
-    let number = passage === undefined ? 0 : 1;
-    if (typeof passage === "object") {
-      const json = JSON.stringify([...passage].sort());
+    let number = 0;
+    if (passage !== undefined) {
+      const json = texts.getOrInsertComputed(passage, jsonOf);
       if (!numbers.has(json)) headBytes += encoder.encode(json).length + 1;
       if (headBytes > passagesBytesMax) break;
       number = numbers.getOrInsert(json, numbers.size + 2);
@@ -53,6 +55,10 @@ export function encodePassed(
   return bytes;
 }
 
+function jsonOf(passage: Passage): string {
+  return JSON.stringify([...passage].sort());
+}
+
 /** Undefined if the records belong to another cursor. */
 export function decodePassed(
   bytes: Uint8Array,
@@ -63,8 +69,8 @@ export function decodePassed(
     new TextDecoder().decode(bytes.subarray(0, start)),
   );
   if (head.mark !== mark) return undefined;
-  const known: (Passage | undefined)[] = [undefined, "settled"];
-  for (const receipts of head.passages) known.push(new Set(receipts));
+  const known: (Passage | undefined)[] = [undefined, settled];
+  for (const notes of head.passages) known.push(new Set(notes));
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const prints: number[] = [], passages: (Passage | undefined)[] = [];
   for (let at = start; at < bytes.length; at += recordBytes) {

@@ -97,8 +97,8 @@ export class JointEdit {
       const old = olds.find((it) => haveSameIds(it, sink));
       const isOpened = !old || pathsTo(old) < pathsTo(sink) ||
         !isDeepStrictEqual(
-          conditionsBefore(old).all,
-          conditionsBefore(sink).all,
+          conditionsBefore(old),
+          conditionsBefore(sink),
         );
       return isOpened && !behind.includes(sink.stage);
     });
@@ -185,11 +185,7 @@ export function coversAll(
   owed: readonly StagePlace[],
 ): boolean {
   if (!isSinkPlace(old) || pathsTo(present) > pathsTo(old)) return false;
-  if (owed.some((it) => haveSameIds(it, old) || haveSameTarget(it, old))) {
-    return false;
-  }
-  const { all, seesParts } = conditionsBefore(old);
-  return !seesParts || isDeepStrictEqual(all, conditionsBefore(present).all);
+  return !owed.some((it) => haveSameIds(it, old) || haveSameTarget(it, old));
 }
 
 function haveSameTarget(a: StagePlace, b: StagePlace): boolean {

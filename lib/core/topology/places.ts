@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Describes a stage in one version of a pipeline, so that stages of different versions can be compared. */
+import { shortDigest } from "../../base/short_digest.ts";
 import { readerSuffix, writerSuffix } from "./buffer_stages.ts";
 import { reachable, reversed } from "./graph.ts";
 import { targetsOf } from "./route.ts";
@@ -25,12 +26,22 @@ export function placesIn(pipeline: CompiledPipeline): readonly StagePlace[] {
   return pipeline.stages.map((stage) => ({ pipeline, stage }));
 }
 
+/** `PIPELINE/STAGE` */
+export function placeId({ pipeline, stage }: StagePlace): string {
+  return `${pipeline.id}/${stage.id}`;
+}
+
 export function haveSameIds(a: StagePlace, b: StagePlace): boolean {
   return a.pipeline.id === b.pipeline.id && a.stage.id === b.stage.id;
 }
 
 export function isSinkPlace({ stage }: StagePlace): boolean {
   return stage.kind === "sink" || stage.kind === "relay";
+}
+
+/** False if the stage is no sink, or if it is known that its target only appends. */
+export function mayReplace({ kind, targetKey }: CompiledStage): boolean {
+  return kind === "sink" && targetKey !== undefined;
 }
 
 /** Equal for two sinks that write to the same service or connector, also in different pipelines. */
@@ -45,13 +56,23 @@ export function sinkTargetOf({ pipeline, stage }: StagePlace): string {
   return selectionName(stage.selector);
 }
 
+export function isSameSink(a: StagePlace, b: StagePlace): boolean {
+  return haveSameIds(a, b) && sinkTargetOf(a) === sinkTargetOf(b);
+}
+
 export function nextStages({ stages }: CompiledPipeline): readonly number[][] {
   return stages.map(({ routes }) => [...targetsOf(routes)]);
 }
 
-/** The stage and all stages behind it, also behind a buffer. */
-export function placesFrom({ pipeline, stage }: StagePlace): StagePlace[] {
-  const { stages } = pipeline, next = nextStages(pipeline);
+/** The stage and all stages behind it, also behind a buffer. `isClosed` gets the ids at the ends of an edge. */
+export function placesFrom(
+  { pipeline, stage }: StagePlace,
+  isClosed: (fromId: string, toId: string) => boolean = () => false,
+): StagePlace[] {
+  const { stages } = pipeline;
+  const next = nextStages(pipeline).map((all, from) =>
+    all.filter((to) => !isClosed(stages[from]!.id, stages[to]!.id))
+  );
   for (const { id, index } of pipeline.sources) {
     if (!id.endsWith(readerSuffix)) continue;
     const writerId = id.slice(0, -readerSuffix.length) + writerSuffix;
@@ -83,6 +104,18 @@ export function inletsOf({ config, stages }: CompiledPipeline): Inlet[] {
   });
 }
 
+const wayDigests: WeakMap<CompiledStage, string> = new WeakMap();
+
+/** Changes with each edit that can bring the stage other records. It is stored, and another digest only costs repeats. */
+export function wayDigest({ pipeline, stage }: StagePlace): string {
+  return wayDigests.getOrInsertComputed(stage, () => {
+    const ids = idsBefore({ pipeline, stage });
+    const inlets = inletsOf(pipeline).filter(({ toId }) => ids.has(toId));
+    const texts = inlets.map((it) => JSON.stringify(it, plainValue)).sort();
+    return shortDigest(texts.join());
+  });
+}
+
 /** The number of paths on which one record can reach the stage. */
 export function pathsTo({ pipeline, stage }: StagePlace): number {
   const next = nextStages(pipeline);
@@ -95,24 +128,31 @@ export function pathsTo({ pipeline, stage }: StagePlace): number {
   }));
 }
 
-/** The conditions on the paths to a stage. `seesParts` is true if one can take only some parts of a record. */
+/** The conditions on the paths to a stage. */
 export function conditionsBefore(
   { pipeline, stage }: StagePlace,
-): { readonly all: ReadonlySet<unknown>; readonly seesParts: boolean } {
+): ReadonlySet<unknown> {
   const { config, stages } = pipeline;
-  const before = reachable(reversed(nextStages(pipeline)), [stage.index]);
-  const ids = new Set(Array.from(before, (index) => stages[index]!.id));
+  const ids = idsBefore({ pipeline, stage });
   const found = config.edges.filter(({ toStage }) => ids.has(toStage))
     .flatMap(({ fromStage, condition }) => {
       const from = stages.find(({ id }) => id === fromStage)!;
       const rules = config.stages[from.index]!.routingRules;
       const test = rules.length > 0 ? rules : condition;
-      return test ? { test, seesParts: from.kind !== "source" } : [];
+      return test ? [test] : [];
     });
-  return {
-    all: new Set(found.map(({ test }) => test)),
-    seesParts: found.some(({ seesParts }) => seesParts),
-  };
+  return new Set(found);
+}
+
+/** With the id of the stage itself. */
+function idsBefore({ pipeline, stage }: StagePlace): ReadonlySet<string> {
+  const before = reachable(reversed(nextStages(pipeline)), [stage.index]);
+  return new Set(Array.from(before, (index) => pipeline.stages[index]!.id));
+}
+
+function plainValue(_: string, value: unknown): unknown {
+  if (typeof value === "bigint") return `${value}`;
+  return value instanceof Map ? [...value] : value;
 }
 
 function selectionName(selector: ServiceSelection): string {

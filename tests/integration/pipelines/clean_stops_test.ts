@@ -26,7 +26,7 @@ Deno.test("a clean restart beside waiting records", async (t) => {
   const file = await shop("file"), buffer = await shop("buffer");
   const rewritten = await shop("rewritten"), reset = await shop("reset");
   const split = await shop("split"), blocked = await shop("blocked");
-  const deleted = await shop("deleted");
+  const deleted = await shop("deleted"), long = await shop("long");
   await deleted.apply(deleted.file());
   const shared = await shop("shared");
   await shared.apply(shared.file());
@@ -54,6 +54,14 @@ edges: [in -> minus -> mail]
     { id: "in", ...split.file() },
     { id: "split", function: halves },
   ]);
+  const lines =
+    "export default (r) => Array.from({ length: r.json.n }, (_, at) => ({ json: { n: r.json.n * 1000 + at } }))";
+  await long.applyStages([
+    { id: "in", ...long.file() },
+    { id: "split", function: lines },
+  ]);
+  long.put(100);
+  await long.mail.gets(100_099);
   for (const each of [file, buffer, rewritten, reset, split, deleted]) {
     each.put(each === reset ? 299 : 300);
     await each.mail.gets(each === split ? 300.5 : 300);
@@ -114,6 +122,13 @@ edges: [in -> minus -> mail]
     split.put(1);
     const parts = upTo(301).flatMap((n) => [n, n + 0.5]);
     assertEquals(await split.mended(301.5), [parts, parts]);
+  });
+  await t.step("nor does one of records with up to 100 parts", async () => {
+    long.put(1);
+    const parts = upTo(101).flatMap((n) =>
+      upTo(n).map((at) => n * 1000 + at - 1)
+    );
+    assertEquals(await long.mended(101_100), [parts, parts]);
   });
   await t.step(
     "nothing that has passed a blocked record comes again",

@@ -16,8 +16,9 @@ import {
   Outcome,
 } from "./inbound_batch.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
-import type { Passage } from "./passage.ts";
-import { type Giver, Receipts } from "./receipts.ts";
+import { type Giver, markOf, Receipts, type WriteReceipt } from "./receipts.ts";
+import { SettledElsewhere } from "./settled_elsewhere.ts";
+import type { Branch } from "../dues/dues.ts";
 import { Rejection } from "./rejection.ts";
 import { WatchedRecords, type Watcher } from "./watched_records.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
@@ -51,12 +52,9 @@ export class AckTracker implements EntryOwner {
   readonly raised: PartitionWindow[] = [];
   /** Number of records that were settled. */
   settled = 0;
-  /** Number of open batches of repairs. */
-  repairs = 0;
-  /** Number of open batches that are `rewound`. */
-  rewinds = 0;
-  /** Number of open batches with `passages`. */
-  passed = 0;
+  /** Number of open batches that a repair, a reset or a new read has brought back. */
+  returned = 0;
+  readonly elsewhere: SettledElsewhere = new SettledElsewhere(this);
   readonly watched: WatchedRecords = new WatchedRecords();
   readonly receipts: Receipts = new Receipts();
   readonly #budget: Budget;
@@ -77,8 +75,6 @@ export class AckTracker implements EntryOwner {
   #opened = 0;
   /** Number of open batches that have a fence. */
   #fenced = 0;
-  /** Offsets that other routers committed while earlier records were in flight here. */
-  readonly #elsewhere: Map<PartitionWindow, bigint> = new Map();
 
   constructor(budget: Budget) {
     this.#budget = budget;
@@ -88,6 +84,10 @@ export class AckTracker implements EntryOwner {
   /** Number of records in flight, including copies. */
   get open(): number {
     return this.#branches.length - 1 - this.#freeCount;
+  }
+
+  get slotsEnd(): number {
+    return this.#windowOf.length;
   }
 
   /** The `order` of the next batch. */
@@ -112,9 +112,7 @@ export class AckTracker implements EntryOwner {
     batch.order = this.#opened++;
     this.#batches[batch.number] = batch;
     if (batch.sender.fence) this.#fenced++;
-    if (batch.sender.repair) this.repairs++;
-    if (batch.rewound) this.rewinds++;
-    if (batch.passages) this.passed++;
+    if (batch.isReturned) this.returned++;
   }
 
   /** The slot that `take` or `join` uses next. */
@@ -171,11 +169,6 @@ export class AckTracker implements EntryOwner {
 
   rewoundOf(slot: number): InboundBatch["rewound"] {
     return this.#batches[this.#batchOf[slot]!]!.rewound;
-  }
-
-  passageOf(slot: number): Passage | undefined {
-    return this.#batches[this.#batchOf[slot]!]!.passages
-      ?.[this.#placeOf[slot]!];
   }
 
   senderOf(slot: number): BatchSender {
@@ -240,19 +233,44 @@ export class AckTracker implements EntryOwner {
   /** Notes that a sink has confirmed the records in these positions. Call this before they are settled. */
   confirm(giver: Giver, records: WrittenBatch, positions: Uint32Array): void {
     const { slots, indexes } = records;
-    let write: ReturnType<Receipts["writerOf"]> | undefined;
-    for (let n = 0, last = -1; n < positions.length; n++) {
-      const position = positions[n]!, slot = slots[position]!;
-      // A withdrawn record gets no ack, so only a receipt tells of its last branch.
-      const isLast = this.#branches[slot] === 1;
-      if (isLast && !(this.#marks[slot]! & removedMark)) continue;
+    let write: WriteReceipt | undefined;
+    for (let n = 0, end = 1, last = -1; n < positions.length; n = end++) {
+      const slot = slots[positions[n]!]!, branches = this.#branches[slot]!;
+      while (
+        end - n < branches && end < positions.length &&
+        slots[positions[end]!] === slot
+      ) end++;
+      // A withdrawn record gets no ack, so only a receipt tells of its last branches.
+      if (end - n === branches && !(this.#marks[slot]! & removedMark)) continue;
       if (this.#batchOf[slot] !== last) {
         last = this.#batchOf[slot]!;
         write = this.receipts.writerOf(this.#batches[last]!, giver);
       }
-      const buffer = records.buffer(position), i = indexes[position]!;
-      write!(this.#placeOf[slot]!, buffer.partOf(i), buffer.lineageOf(i));
+      for (let at = n; at < end; at++) {
+        const position = positions[at]!;
+        const mark = markOf(records.buffer(position), indexes[position]!);
+        write!(this.#placeOf[slot]!, mark);
+      }
     }
+  }
+
+  /** Gives the records in these slots a receipt with this mark. */
+  note(giver: Giver, slots: Iterable<number>, mark: number): void {
+    let write: WriteReceipt | undefined, last = -1;
+    for (const slot of slots) {
+      if (this.#batchOf[slot] !== last) {
+        last = this.#batchOf[slot]!;
+        write = this.receipts.writerOf(this.#batches[last]!, giver);
+      }
+      write!(this.#placeOf[slot]!, mark);
+    }
+  }
+
+  /** Notes that a branch ends before its stage is done with it. Returns false unless the record is withdrawn. */
+  leave(slot: number, branch: Branch): boolean {
+    const isWithdrawn = (this.#marks[slot]! & removedMark) !== 0;
+    if (isWithdrawn) this.batchOf(slot).leave(this.#placeOf[slot]!, branch);
+    return isWithdrawn;
   }
 
   /** Tells `watcher` the outcome of a record. */
@@ -288,6 +306,7 @@ export class AckTracker implements EntryOwner {
   /** Ends a branch without an outcome, as its pipeline is given up. The record is then rejected. */
   abandon(slot: number): void {
     this.#marks[slot]! |= removedMark;
+    this.batchOf(slot).pipelines = undefined;
     this.settle(slot);
   }
 
@@ -322,37 +341,8 @@ export class AckTracker implements EntryOwner {
     return slots;
   }
 
-  /** Notes that another router committed this offset. Records up to it may be in flight here. */
-  committedElsewhere(window: PartitionWindow, offset: bigint): void {
-    if (!window.inFlight().next().done) this.#elsewhere.set(window, offset);
-  }
-
-  /**
-   * Slots of records that another router has settled and whose acks no source here waits for. If a source waits for
-   * an ack, it may not have sent the record to the other router. This checks every record in flight, but only after
-   * another router has committed a later offset.
-   */
-  settledElsewhere(): ReadonlySet<number> {
-    const slots = new Set<number>();
-    if (this.#elsewhere.size === 0) return slots;
-    const windows = new Set<PartitionWindow>();
-    for (let slot = 1; slot < this.#windowOf.length; slot++) {
-      const window = this.#windowOf[slot];
-      const offset = window && this.#elsewhere.get(window);
-      if (offset === undefined) continue;
-      const { batch, place } = this.originOf(slot);
-      if (batch.ids.sequence(place) > offset) continue;
-      windows.add(window!);
-      if (!this.#isAwaited(slot)) slots.add(slot);
-    }
-    for (const window of this.#elsewhere.keys()) {
-      if (!windows.has(window)) this.#elsewhere.delete(window);
-    }
-    return slots;
-  }
-
   /** True if a source waits for the ack of the record or a copy of it. */
-  #isAwaited(slot: number): boolean {
+  isAwaited(slot: number): boolean {
     for (let next = slot; next !== 0; next = this.#copyOf[next]!) {
       if (!this.originOf(next).batch.sender.closed) return true;
     }
@@ -385,9 +375,7 @@ export class AckTracker implements EntryOwner {
       if (batch.open > 0) continue;
       this.#batches[batch.number] = undefined;
       if (batch.sender.fence) this.#fenced--;
-      if (batch.sender.repair) this.repairs--;
-      if (batch.rewound) this.rewinds--;
-      if (batch.passages) this.passed--;
+      if (batch.isReturned) this.returned--;
       this.#freeNumbers.push(batch.number);
       this.receipts.forget(batch);
       batch.close();
@@ -449,6 +437,10 @@ export class AckTracker implements EntryOwner {
   #finish(slot: number): void {
     const marks = this.#marks[slot]!;
     const removed = (marks & removedMark) !== 0;
+    if (removed) {
+      const awaitedAt = [...this.watched.stagesAwaiting(slot)];
+      this.batchOf(slot).endWithdrawal(this.#placeOf[slot]!, awaitedAt);
+    }
     if (marks & watchedMark) this.watched.ended(slot, !removed);
     const window = this.#windowOf[slot];
     this.#endEntry(slot, removed);

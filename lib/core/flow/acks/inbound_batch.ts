@@ -14,7 +14,11 @@ import type { Fence } from "./fence.ts";
 import { contentChecksum, noChecksum } from "../../../base/content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
 import { RecordBuffer } from "../record_buffer.ts";
-import type { Passage } from "./passage.ts";
+import type { Branch } from "../dues/dues.ts";
+import type { Passages } from "../dues/passage.ts";
+import type { ResentKeys } from "../dues/resent_keys.ts";
+import type { StagePlace } from "../../topology/places.ts";
+import type { CompiledPipeline } from "../../topology/types.ts";
 import { Rejection } from "./rejection.ts";
 
 /** The outcome of a record, with the numbers of AckStatus. */
@@ -91,9 +95,16 @@ export interface FreshRanges {
   readonly refused: Rejection | undefined;
 }
 
+/** Where a record was when it was withdrawn. */
+export interface Withdrawn {
+  readonly branches: Branch[];
+  /** The dedupe stages that would have remembered its key. Undefined until its last branch has ended. */
+  awaitedAt?: readonly StagePlace[];
+}
+
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival`, `checksums`, `retries`, `hasSender`, `restoredAt`, `takenAt`, `rewound` and `passages`. */
+/** Only AckTracker changes its outcomes and its counts. Its sender sets the fields from `arrival` on. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -129,7 +140,13 @@ export class InboundBatch {
   takenAt: number | undefined;
   rewound: Rewound | undefined;
   /** By place: what the records had behind them in the last read of their source. */
-  passages: readonly (Passage | undefined)[] | undefined;
+  passages: Passages | undefined;
+  /** Shared by the batches with passages of one read. */
+  resent: ResentKeys | undefined;
+  /** Defined if a stop stores the passages of the records: the versions that they have entered, or have moved to. */
+  pipelines: readonly CompiledPipeline[] | undefined;
+  /** By place, for such a batch. */
+  withdrawn: Withdrawn[] | undefined;
   readonly #memory: BatchMemory;
   readonly #lineage: number | Float64Array;
   /** The account of the bytes, if records were accepted. */
@@ -163,6 +180,24 @@ export class InboundBatch {
   /** True if no caller gets the acks. */
   get isLeft(): boolean {
     return this.sender.closed || this.sender.hasLeft?.(this) === true;
+  }
+
+  /** True if a repair, a reset or a new read has brought the records back, so that they can have dues. */
+  get isReturned(): boolean {
+    return (this.sender.repair ?? this.rewound ?? this.passages) !== undefined;
+  }
+
+  /** Notes a branch of a withdrawn record. Its parts at one stage count as one. */
+  leave(place: number, branch: Branch): void {
+    const { branches = [] } = this.#withdrawnAt(place) ?? {};
+    if (!branches.some((it) => it.place === branch.place)) {
+      branches.push(branch);
+    }
+  }
+
+  endWithdrawal(place: number, awaitedAt: readonly StagePlace[]): void {
+    const withdrawn = this.#withdrawnAt(place);
+    if (withdrawn) withdrawn.awaitedAt = awaitedAt;
   }
 
   /** Sets the outcome of a record. */
@@ -241,6 +276,11 @@ export class InboundBatch {
   bufferReleased(): void {
     this.#buffers--;
     this.#release();
+  }
+
+  #withdrawnAt(place: number): Withdrawn | undefined {
+    if (this.pipelines === undefined) return undefined;
+    return (this.withdrawn ??= [])[place] ??= { branches: [] };
   }
 
   #release(): void {

@@ -8,20 +8,19 @@
  * The next read skips only while it brings the same records in the same order. After another record, it repeats all.
  * Otherwise a repeated old value could replace a skipped new one.
  */
-import {
-  isSinkPlace,
-  placesIn,
-  type StagePlace,
-} from "../../topology/places.ts";
+import type { StagePlace } from "../../topology/places.ts";
 import type { CompiledPipeline } from "../../topology/types.ts";
 import { type InboundBatch, Outcome, type Rewound } from "./inbound_batch.ts";
 import {
+  goalsIn,
   type Passage,
-  receiptText,
-  stageName,
-  stageNameIn,
-} from "./passage.ts";
-import type { Receipts } from "./receipts.ts";
+  type Passages,
+  settled,
+  settledIn,
+} from "../dues/passage.ts";
+import { inOrder, mapped, withoutHolders } from "../dues/passage_order.ts";
+import { ResentKeys } from "../dues/resent_keys.ts";
+import type { FindPassages } from "../dues/standings.ts";
 import { printsOf } from "./record_print.ts";
 import {
   nonePassed as none,
@@ -50,7 +49,10 @@ export class ReadTrail {
   /** The oldest first. */
   readonly #stretches: Stretch[] = [];
   readonly #open: Map<InboundBatch, Stretch> = new Map();
-  #receipts: Receipts | undefined;
+  readonly #resent: ResentKeys = new ResentKeys();
+  /** Not shared with other reads, because the dues of a passage have the keys of their read. */
+  readonly #nothing: Passage = new Set();
+  #findPassages: FindPassages | undefined;
   /** What the last read has left. The records before `#next` have come again. */
   #left: PassedRecords = none;
   #next: number | undefined;
@@ -64,8 +66,8 @@ export class ReadTrail {
   readonly #served: Map<string, number> = new Map();
   /** The ids of the sinks that skip nothing of `#left`. */
   readonly #reopened: Set<string> = new Set();
-  /** Of the latest batch. */
-  #pipelines: readonly CompiledPipeline[] = [];
+  /** Those of the latest batch, and those to which an edit has moved records since. */
+  #pipelines: Set<CompiledPipeline> = new Set();
 
   /** Call this before the first batch. */
   inherit(left: PassedRecords): void {
@@ -75,14 +77,19 @@ export class ReadTrail {
   /** Notes a new batch, and gives it the passages of its records. `entries` take them. */
   taken(
     batch: InboundBatch,
-    receipts: Receipts,
+    findPassages: FindPassages,
     entries: readonly { run: { readonly pipeline: CompiledPipeline } }[],
   ): void {
     const pipelines = entries.map(({ run }) => run.pipeline);
-    this.#receipts = receipts;
+    const isFirst = this.#findPassages === undefined;
+    this.#findPassages = findPassages;
     // A mirror drops repeats by itself, and must see whole transactions.
     if (pipelines.some(hasMirror)) return this.cut();
-    this.#pipelines = pipelines;
+    this.#pipelines = new Set(batch.pipelines = pipelines);
+    if (isFirst && this.#left !== none) {
+      const passages = inOrder(this.#spelled(this.#left.passages), this.#goals);
+      this.#left = { prints: this.#left.prints, passages };
+    }
     if (batch.rewound) this.#noteRewound(batch.rewound);
     const stretch = {
       batch,
@@ -114,7 +121,7 @@ export class ReadTrail {
       const next = stretches.findIndex((it) => it.batch !== undefined);
       return void stretches.splice(0, next < 0 ? Infinity : next);
     }
-    this.#fill(stretch, batch);
+    this.#fill([[batch, stretch]]);
     this.#joinAt(stretches.lastIndexOf(stretch));
   }
 
@@ -146,26 +153,42 @@ export class ReadTrail {
 
   #merged(): PassedRecords {
     const stretches = this.#stretches;
-    for (const it of stretches) if (it.batch) this.#fill(it, it.batch);
+    this.#fill([...this.#open]);
     const [first = [], ...later] = Map.groupBy(stretches, (it) => it.round)
       .values();
     const cut = stretches.findIndex((it) => it.isCut);
     if (cut >= 0 && later.length > 0) return none;
     const own = later.reduce<PassedRecords | undefined>(
-      (earlier, it) => earlier && withRound(earlier, roundOf(it), this.#sinks),
-      roundOf(cut < 0 ? first : first.slice(0, cut)),
+      (earlier, it) =>
+        earlier && withRound(earlier, this.#roundOf(it), this.#goals),
+      this.#roundOf(cut < 0 ? first : first.slice(0, cut)),
     );
     if (own === undefined) return none;
     const from = cut < 0 ? this.#next ?? 0 : Infinity;
+    const passedBy = this.#goals.filter((it) => this.#resent.hasAny(it));
     return {
       prints: own.prints.concat(this.#left.prints.slice(from)),
       passages: this.#without(own.passages, this.#unserved)
-        .concat(this.#leftPassages(from)),
+        .concat(withoutHolders(this.#leftPassages(from), passedBy)),
     };
   }
 
-  get #sinks(): StagePlace[] {
-    return this.#pipelines.flatMap(placesIn).filter(isSinkPlace);
+  get #goals(): StagePlace[] {
+    return [...this.#pipelines].flatMap(goalsIn);
+  }
+
+  #roundOf(stretches: readonly Stretch[]): Round {
+    return {
+      prints: stretches.flatMap((it) => it.prints),
+      passages: this.#spelled(stretches.flatMap((it) => it.passages)),
+      chosen: stretches.flatMap((it) => it.prints.map(() => it.chosen)),
+    };
+  }
+
+  /** Names the goals of the settled records, so that a later sink is owed these too. */
+  #spelled(passages: Passages): Passages {
+    const everywhere = settledIn(this.#pipelines);
+    return passages.map((it) => it === settled ? everywhere : it);
   }
 
   /** The ids of the sinks whose reset covers records of the trail, and has brought them no batch yet. */
@@ -189,7 +212,7 @@ export class ReadTrail {
   #recognise(batch: InboundBatch): InboundBatch["passages"] {
     const left = this.#left, chosen = batch.rewound?.sinks;
     const prints = printsOf(batch.view.serialized(), batch.count);
-    const from = this.#next ?? startIn(left, prints[0]!, this.#pipelines);
+    const from = this.#next ?? startIn(left, prints[0]!);
     const other = from < 0
       ? 0
       : prints.findIndex((print, at) => print !== left.prints[from + at]);
@@ -201,40 +224,37 @@ export class ReadTrail {
       for (const sink of chosen ?? []) this.#reopened.add(sink);
       if (chosen === undefined) this.#left = none;
     }
-    return count > 0 ? passages : undefined;
+    batch.resent = this.#resent;
+    // A record that has nothing behind it can still land behind a newer one.
+    return count > 0 ? passages.map((it) => it ?? this.#nothing) : undefined;
   }
 
-  #leftPassages(from: number, to?: number): PassedRecords["passages"] {
+  #leftPassages(from: number, to?: number): Passages {
     const passages = this.#left.passages.slice(from, to);
     return this.#without(passages, [...this.#reopened]);
   }
 
   #without(
-    passages: PassedRecords["passages"],
+    passages: Passages,
     ids: readonly string[],
-  ): PassedRecords["passages"] {
+  ): Passages {
     if (ids.length === 0) return passages;
-    const sinks = this.#sinks;
-    return passages.map((it) => withoutSinks(it, ids, sinks));
+    const goals = this.#goals;
+    return mapped(passages, (it) => withoutSinks(it, ids, goals));
   }
 
-  #fill(stretch: Stretch, batch: InboundBatch): void {
-    const { count, outcomes } = batch;
-    const passages = Array.from(
-      { length: count },
-      (_, at) =>
-        outcomes[at] === Outcome.Accepted ? "settled" : batch.passages?.[at],
-    );
-    stretch.prints = printsOf(batch.view.serialized(), count);
-    stretch.passages = passages;
-    const own = new Map<number, Set<string>>();
-    const isWhole = this.#receipts!.forEach(batch, (giver, place, marks) => {
-      const before = passages[place];
-      if (before === "settled" || giver.isUnrouted) return;
-      passages[place] = own.getOrInsertComputed(place, () => new Set(before))
-        .add(receiptText(giver, marks));
-    });
-    stretch.isCut ||= !isWhole;
+  #fill(all: readonly (readonly [InboundBatch, Stretch])[]): void {
+    const found = this.#findPassages?.(all.map(([batch]) => batch));
+    for (const [at, [batch, stretch]] of all.entries()) {
+      const passages = found![at];
+      stretch.prints = printsOf(batch.view.serialized(), batch.count);
+      stretch.passages = Array.from(
+        batch.outcomes,
+        (it, place) => it === Outcome.Accepted ? settled : passages?.[place],
+      );
+      stretch.isCut ||= passages === undefined;
+      for (const it of batch.pipelines ?? []) this.#pipelines.add(it);
+    }
   }
 
   /** Keeps the list as short as the number of open batches. */
@@ -257,25 +277,8 @@ function canJoin(first: Stretch, second: Stretch): boolean {
     first.chosen?.join() === second.chosen?.join();
 }
 
-function roundOf(stretches: readonly Stretch[]): Round {
-  return {
-    prints: stretches.flatMap((it) => it.prints),
-    passages: stretches.flatMap((it) => it.passages),
-    chosen: stretches.flatMap((it) => it.prints.map(() => it.chosen)),
-  };
-}
-
 /** The index of the first record of a read, or -1 if nothing may be skipped. */
-function startIn(
-  { prints, passages }: PassedRecords,
-  first: number,
-  pipelines: readonly CompiledPipeline[],
-): number {
-  const names = new Set(pipelines.flatMap(placesIn).map(stageName));
-  const receipts = new Set(passages).values()
-    .flatMap((it) => it === undefined || it === "settled" ? [] : it);
-  // A stage with another name would get some records again, and not the later ones.
-  if (receipts.some((it) => !names.has(stageNameIn(it)))) return -1;
+function startIn({ prints }: PassedRecords, first: number): number {
   const at = prints.indexOf(first);
   return at === prints.lastIndexOf(first) ? at : -1;
 }

@@ -1,13 +1,15 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Notes which stages are done with a record while its other branches are still in flight. If an edit makes the record
- * start again, it skips those stages. A record with one branch needs no receipt, because its ack follows at once.
+ * Notes what stages have done with a record while its other branches are still in flight. If the record starts again,
+ * these notes say what it owes. A record with one branch needs no receipt, because its ack follows at once.
  */
 import type { StagePlace } from "../../topology/places.ts";
+import type { RecordBuffer } from "../record_buffer.ts";
 import type { InboundBatch } from "./inbound_batch.ts";
+import { printOf } from "./record_print.ts";
 
-/** Confirmed parts of split records that a flow remembers for an edit. Each takes 24 bytes. */
-export const partReceiptsMax = 500_000;
+/** Parts of split records whose content a flow remembers for an edit. Further ones would come again. Each takes 16 bytes. */
+export const partPrintsMax = 500_000;
 
 /** A sink that has confirmed records, or a stage that has stored them as dead letters. */
 export interface Giver extends StagePlace {
@@ -15,109 +17,84 @@ export interface Giver extends StagePlace {
   readonly isUnrouted: boolean;
 }
 
-/** What tells a record from the others that were made of the same source record. See `RecordBuffer`. */
-export interface Marks {
-  readonly part: number;
-  readonly lineage: number;
+/** A mark from 0 on says that the stage has the whole record, and is the lineage of the path that has brought it. */
+export const Mark = {
+  /** The stage has a part. Only its content tells which, because a service can return its parts in another order. */
+  Part: -1,
+  /** A filter or a condition has kept a part from the stage, or from all stages behind it. */
+  Kept: -2,
+  /** The sink still lacked something of the record when an edit took that away from it. */
+  Owed: -3,
+} as const;
+
+/** A mark from here down is `Part`, with the print of the part's content. */
+const firstPrintMark = -4;
+
+export interface Receipt {
+  readonly giver: Giver;
+  readonly mark: number;
+  /** Of the parts, as far as they are known. Equal parts have one entry each. */
+  readonly prints: number[];
 }
 
-/** The receipts that one stage has given for one batch. */
-class Book {
-  /** The place in the batch, the part and the lineage of each record. */
-  readonly rows: number[] = [];
-  /** The number of receipts beyond the first of a split record. */
-  further = 0;
-  /** True if a receipt had no room. */
-  isPartial = false;
-  /** Made when a record that has started again needs it. */
-  index: Set<string> | undefined;
-}
-
-const rowLength = 3;
+/** Notes a mark for the record at a place of a batch. */
+export type WriteReceipt = (place: number, mark: number) => void;
 
 export class Receipts {
-  readonly #books: Map<InboundBatch, Map<Giver, Book>> = new Map();
-  #furtherCount = 0;
+  /** Each receipt has two numbers: the place in the batch, and the mark. */
+  readonly #rows: Map<InboundBatch, Map<Giver, number[]>> = new Map();
+  readonly #prints: Map<InboundBatch, number> = new Map();
+  #printCount = 0;
 
-  /** Returns the function that notes a record of the batch. */
-  writerOf(
-    batch: InboundBatch,
-    giver: Giver,
-  ): (place: number, part: number, lineage: number) => void {
-    const book = this.#books.getOrInsertComputed(
-      batch,
-      () => new Map<Giver, Book>(),
-    )
-      .getOrInsertComputed(giver, () => new Book());
-    const { rows } = book;
-    book.index = undefined;
-    return (place, part, lineage) => {
-      if (part !== 0 && rows[rows.length - rowLength] === place) {
-        if (this.#furtherCount >= partReceiptsMax) {
-          book.isPartial = true;
-          return;
-        }
-        this.#furtherCount++;
-        book.further++;
+  writerOf(batch: InboundBatch, giver: Giver): WriteReceipt {
+    const rows = this.#rows
+      .getOrInsertComputed(batch, () => new Map<Giver, number[]>())
+      .getOrInsertComputed(giver, () => []);
+    return (place, given) => {
+      const isPrint = given <= firstPrintMark;
+      if (isPrint && this.#takeRoom(batch)) return void rows.push(place, given);
+      const mark = isPrint ? Mark.Part : given, { length } = rows;
+      if (length > 0 && rows[length - 2] === place) {
+        if (rows[length - 1] === mark) return;
       }
-      rows.push(place, part, lineage);
+      rows.push(place, mark);
     };
   }
 
-  /** The stages that have given a receipt, by the place of the record. */
-  giversIn(batch: InboundBatch): readonly (readonly Giver[] | undefined)[] {
-    const givers: Giver[][] = [];
-    for (const [giver, { rows }] of this.#books.get(batch) ?? []) {
-      for (let at = 0; at < rows.length; at += rowLength) {
-        const own = givers[rows[at]!] ??= [];
-        if (own.at(-1) !== giver) own.push(giver);
+  /** By the place of the record. No two have the same giver and mark. */
+  of(batch: InboundBatch): readonly (readonly Receipt[] | undefined)[] {
+    const all: Receipt[][] = [];
+    for (const [giver, rows] of this.#rows.get(batch) ?? []) {
+      for (let at = 0; at < rows.length; at += 2) {
+        const own = all[rows[at]!] ??= [], given = rows[at + 1]!;
+        const mark = given <= firstPrintMark ? Mark.Part : given;
+        let receipt = own.find((it) => it.giver === giver && it.mark === mark);
+        if (!receipt) own.push(receipt = { giver, mark, prints: [] });
+        if (given !== mark) receipt.prints.push(firstPrintMark - given);
       }
     }
-    return givers;
-  }
-
-  /** Calls `each` for all receipts of the batch. Returns false if some had no room. */
-  forEach(
-    batch: InboundBatch,
-    each: (giver: Giver, place: number, marks: Marks) => void,
-  ): boolean {
-    let isWhole = true;
-    for (const [giver, { rows, isPartial }] of this.#books.get(batch) ?? []) {
-      isWhole &&= !isPartial;
-      for (let at = 0; at < rows.length; at += rowLength) {
-        each(giver, rows[at]!, { part: rows[at + 1]!, lineage: rows[at + 2]! });
-      }
-    }
-    return isWhole;
-  }
-
-  /** True if the stage has given a receipt for a record with this mark. */
-  has(
-    { batch, place }: { readonly batch: InboundBatch; readonly place: number },
-    giver: Giver,
-    mark: keyof Marks,
-    value: number,
-  ): boolean {
-    const book = this.#books.get(batch)!.get(giver)!;
-    book.index ??= indexOf(book.rows);
-    return book.index.has(`${place} ${mark} ${value}`);
+    return all;
   }
 
   /** Call this when all records of the batch have their acks. */
   forget(batch: InboundBatch): void {
-    if (this.#books.size === 0) return;
-    for (const { further } of this.#books.get(batch)?.values() ?? []) {
-      this.#furtherCount -= further;
-    }
-    this.#books.delete(batch);
+    if (this.#rows.size === 0) return;
+    this.#printCount -= this.#prints.get(batch) ?? 0;
+    this.#prints.delete(batch);
+    this.#rows.delete(batch);
+  }
+
+  #takeRoom(batch: InboundBatch): boolean {
+    if (this.#printCount >= partPrintsMax) return false;
+    this.#printCount++;
+    this.#prints.set(batch, (this.#prints.get(batch) ?? 0) + 1);
+    return true;
   }
 }
 
-function indexOf(rows: readonly number[]): Set<string> {
-  const index = new Set<string>();
-  for (let at = 0; at < rows.length; at += rowLength) {
-    index.add(`${rows[at]} part ${rows[at + 1]}`);
-    index.add(`${rows[at]} lineage ${rows[at + 2]}`);
-  }
-  return index;
+/** The mark for a stage that has record `i`. */
+export function markOf(buffer: RecordBuffer, i: number): number {
+  return buffer.isPart(i)
+    ? firstPrintMark - printOf(buffer.view.serialized(), i)
+    : buffer.lineageOf(i);
 }

@@ -1,3 +1,4 @@
+// Pure: no I/O, no clock, no randomness.
 /** Recognises a record that its source sends again under a new number. */
 import { FieldReader } from "../../../../proto/field_reader.ts";
 
@@ -10,29 +11,33 @@ const idempotencyKeyTag = 0x22;
 let low = 0;
 let high = 0;
 
-/** 48 bits from the idempotency key and the content of each record. They are stored, so the hash must not change. */
-export function printsOf(
-  { bytes, starts, ends }: {
-    readonly bytes: Uint8Array;
-    readonly starts: ArrayLike<number>;
-    readonly ends: ArrayLike<number>;
-  },
-  count: number,
-): number[] {
-  const reader = new FieldReader(bytes), prints: number[] = [];
-  for (let place = 0; place < count; place++) {
-    low = 0x2545_f491;
-    high = 0x5851_f42d;
-    for (reader.pos = starts[place]!; reader.pos < ends[place]!;) {
-      const tag = reader.field();
-      if (tag === idTag) addId(reader);
-      else if (tag === ingestionTimeTag) reader.skipValue(tag);
-      else addValue(reader, tag);
-    }
-    addWord(low ^ high >>> 7);
-    prints.push((high >>> 16) * 2 ** 32 + (low >>> 0));
+interface Serialized {
+  readonly bytes: Uint8Array;
+  readonly starts: ArrayLike<number>;
+  readonly ends: ArrayLike<number>;
+}
+
+export function printsOf(records: Serialized, count: number): number[] {
+  const reader = new FieldReader(records.bytes);
+  return Array.from({ length: count }, (_, at) => printOf(records, at, reader));
+}
+
+/** 48 bits from the idempotency key and the content of a record. They are stored, so the hash must not change. */
+export function printOf(
+  { bytes, starts, ends }: Serialized,
+  place: number,
+  reader: FieldReader = new FieldReader(bytes),
+): number {
+  low = 0x2545_f491;
+  high = 0x5851_f42d;
+  for (reader.pos = starts[place]!; reader.pos < ends[place]!;) {
+    const tag = reader.field();
+    if (tag === idTag) addId(reader);
+    else if (tag === ingestionTimeTag) reader.skipValue(tag);
+    else addValue(reader, tag);
   }
-  return prints;
+  addWord(low ^ high >>> 7);
+  return (high >>> 16) * 2 ** 32 + (low >>> 0);
 }
 
 function addId(reader: FieldReader): void {

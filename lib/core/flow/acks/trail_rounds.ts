@@ -8,12 +8,12 @@
  *   merged           mail   mail   mail, log   log         log
  */
 import type { StagePlace } from "../../topology/places.ts";
-import { type Passage, receiptsAt } from "./passage.ts";
+import { type Passage, passageAt, type Passages } from "../dues/passage.ts";
 
 /** Records in the order of their source. */
 export interface PassedRecords {
   readonly prints: readonly number[];
-  readonly passages: readonly (Passage | undefined)[];
+  readonly passages: Passages;
 }
 
 export interface Round extends PassedRecords {
@@ -23,11 +23,11 @@ export interface Round extends PassedRecords {
 
 export const nonePassed: PassedRecords = { prints: [], passages: [] };
 
-/** Undefined if the rounds have the same records in different orders. `sinks` are all sinks of the source. */
+/** Undefined if the rounds have the same records in different orders. `goals` are all goals of the source. */
 export function withRound(
   earlier: PassedRecords,
   round: Round,
-  sinks: readonly StagePlace[],
+  goals: readonly StagePlace[],
 ): PassedRecords | undefined {
   const overlap = overlapOf(earlier.prints, round.prints);
   if (overlap === undefined) return undefined;
@@ -35,9 +35,9 @@ export function withRound(
   const merged = round.passages.map((passage, at) => {
     const ids = round.chosen[at];
     if (ids === undefined) return passage;
-    const own = receiptsAt(passage, sinks.filter(isAmong(ids)));
+    const own = passageAt(passage, goals.filter(isAmong(ids)));
     const before = at + shift < end ? earlier.passages[at + shift] : undefined;
-    const others = withoutSinks(before, ids, sinks);
+    const others = withoutSinks(before, ids, goals);
     return own && others ? own.union(others) : own ?? others;
   });
   const ids = [...new Set(round.chosen)].flatMap((it) => it ?? []);
@@ -46,7 +46,7 @@ export function withRound(
       .concat(round.prints, earlier.prints.slice(end)),
     passages: earlier.passages.slice(0, start).concat(
       merged,
-      earlier.passages.slice(end).map((it) => withoutSinks(it, ids, sinks)),
+      earlier.passages.slice(end).map((it) => withoutSinks(it, ids, goals)),
     ),
   };
 }
@@ -55,10 +55,10 @@ export function withRound(
 export function withoutSinks(
   passage: Passage | undefined,
   ids: readonly string[],
-  sinks: readonly StagePlace[],
-): ReadonlySet<string> | undefined {
+  goals: readonly StagePlace[],
+): Passage | undefined {
   const isChosen = isAmong(ids);
-  return receiptsAt(passage, sinks.filter((it) => !isChosen(it)));
+  return passageAt(passage, goals.filter((it) => !isChosen(it)));
 }
 
 function isAmong(ids: readonly string[]): (place: StagePlace) => boolean {

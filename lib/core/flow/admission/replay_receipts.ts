@@ -7,11 +7,10 @@
  */
 import { createHash } from "node:crypto";
 import type { AckTracker } from "../acks/ack_tracker.ts";
-import type { InboundBatch } from "../acks/inbound_batch.ts";
-import { receiptText } from "../acks/passage.ts";
+import type { FindPassages } from "../dues/standings.ts";
 import type { ReplayHistory } from "../flow_context.ts";
 
-/** The receipts of one dead letter, as in a `Passage`. */
+/** The `Passage` of one dead letter. */
 export interface ReplayReceipts {
   /** As `startDigest`. */
   readonly start: string;
@@ -34,30 +33,18 @@ export function startDigest(
 export function runningReceipts(
   tracker: AckTracker,
   replays: ReadonlyMap<number, ReplayHistory>,
+  findPassages: FindPassages,
 ): Map<string, ReplayReceipts> {
-  const byBatch = new Map<InboundBatch, Set<string>[]>();
+  const batches = [...new Set(replays.keys().map((it) => tracker.batchOf(it)))];
+  const passages = new Map(
+    findPassages(batches).map((it, at) => [batches[at]!, it]),
+  );
   const found = new Map<string, ReplayReceipts>();
   for (const [slot, { letterId, start, failure, refusal }] of replays) {
-    if (failure || refusal) continue;
     const { batch, place } = tracker.originOf(slot);
-    const all = byBatch.getOrInsertComputed(
-      batch,
-      () => receiptsIn(tracker, batch),
-    );
-    const receipts = [...all[place]!];
-    if (receipts.length > 0) found.set(letterId, { start, receipts });
+    const passage = passages.get(batch)?.[place];
+    if (failure || refusal || passage === undefined) continue;
+    found.set(letterId, { start, receipts: [...passage] });
   }
   return found;
-}
-
-/** By the places of the records. They include those of earlier replays. */
-function receiptsIn(tracker: AckTracker, batch: InboundBatch): Set<string>[] {
-  const all = Array.from({ length: batch.count }, (_, place) => {
-    const passage = batch.passages?.[place];
-    return new Set(passage === "settled" ? [] : passage);
-  });
-  tracker.receipts.forEach(batch, (giver, place, marks) => {
-    all[place]!.add(receiptText(giver, marks));
-  });
-  return all;
 }

@@ -11,7 +11,7 @@ import type { SentOn } from "../../topology/replay_routes.ts";
 import { targetsOf } from "../../topology/route.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import { Outcome } from "../acks/inbound_batch.ts";
-import type { Passage } from "../acks/passage.ts";
+import type { Passage } from "../dues/passage.ts";
 import type { StageCounters } from "../counters.ts";
 import { type Failure, stopping } from "../failure.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
@@ -145,7 +145,12 @@ export class Replayer {
   /** `left`, with the receipts of the running replays. */
   get receipts(): ReadonlyMap<string, ReplayReceipts> {
     const { tracker, replays } = this.#context;
-    return new Map([...this.left, ...runningReceipts(tracker, replays)]);
+    const running = runningReceipts(
+      tracker,
+      replays,
+      this.#pipelines.passagesOf,
+    );
+    return new Map([...this.left, ...running]);
   }
 
   /** Only a single record may exceed the room of an empty account. */
@@ -201,6 +206,7 @@ export class Replayer {
       passages: this.left.size > 0
         ? running.map((each) => this.#passageOf(each))
         : undefined,
+      pipelines: [running[0]!.run.pipeline],
       send: (buffer) => this.#send(running, buffer),
       acked: ({ fresh, freshCount, outcomes }) => {
         for (const place of fresh.subarray(0, freshCount)) {

@@ -301,7 +301,7 @@ export class SourceSession implements BatchSender {
     this.#hasOffsets ||= isPushed && leavesPartition(view.ids, freshPartition);
     if (this.#trail && this.#source) {
       const entries = pipelines.entriesFor(this.#source);
-      this.#trail.taken(batch, context.tracker.receipts, entries);
+      this.#trail.taken(batch, pipelines.passagesOf, entries);
     }
     context.tracker.register(batch);
     if (this.fence) this.fence.records += batch.count;

@@ -328,7 +328,7 @@ export class Sources {
     if (committed === undefined) return;
     const { offset = -1n } = committed;
     if (offset > (window.offset ?? -1n)) {
-      tracker.committedElsewhere(window, offset);
+      tracker.elsewhere.committed(window, offset);
     }
     if (window.follow(committed)) tracker.raised.push(window);
   }

@@ -22,6 +22,8 @@ export interface Entry {
   readonly checksums?: Uint32Array | undefined;
   /** As in an InboundBatch. */
   readonly passages?: InboundBatch["passages"];
+  /** As in an InboundBatch. */
+  readonly pipelines?: InboundBatch["pipelines"];
   /** The records that the sending sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
   /** Withdraws the records of this entry alone. */
@@ -72,6 +74,7 @@ export class StageEntry implements BatchSender {
     const batch = new InboundBatch(sender, view, context, lineage);
     batch.checksums = entry.checksums;
     batch.passages = entry.passages;
+    batch.pipelines = entry.pipelines;
     tracker.register(batch);
     this.#open.set(batch, entry);
     if (count === 0) {

@@ -5,37 +5,29 @@
 import { firstPositions } from "../calls/lane_batch.ts";
 import { recordsMove } from "../failure.ts";
 import { forEach } from "./each_record.ts";
-import { takenBy } from "./repair_routes.ts";
-import { Skips } from "./skips.ts";
+import { RecordDues } from "./record_dues.ts";
+import type { Branch, Dues } from "../dues/dues.ts";
+import { dueAtSource, forwardRouted, tap } from "./forwarding.ts";
+import { HeldRecords } from "./held_records.ts";
 import { takesSource } from "./takes_source.ts";
-import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
+import { tooLargeFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
-import { endUnrouted, replayRoutes, wasSent } from "./unrouted_records.ts";
-import { type Routed, Router } from "../../topology/route.ts";
+import { Router } from "../../topology/route.ts";
 import type { CompiledPipeline } from "../../topology/types.ts";
 import { countersForVersion, type PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
+import { everySlot } from "../stages/oldest_record.ts";
 import { StageRun } from "../stages/stage_run.ts";
 import type { PipelineScope } from "../stages/stage_scope.ts";
-import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../traces/sighting.ts";
-import { skipsStage } from "../acks/passage.ts";
-import { leadsAstray } from "../stages/chosen_sinks.ts";
 
 /** Longest linger of a pipeline during a replay, which has too few records in flight to fill the largest batches. */
 const replayLingerMsMax = 1_000;
 
-/** Records that wait for older versions, or for an edit. */
-interface Held {
-  readonly stage: number;
-  readonly buffer: RecordBuffer;
-  readonly records: Records;
-}
-
 export class PipelineRun implements PipelineScope {
   pipeline: CompiledPipeline;
-  readonly skips: Skips;
+  readonly dues: RecordDues = new RecordDues(this);
   readonly context: FlowContext;
   readonly stages: readonly StageRun[];
   readonly hasLinger: boolean;
@@ -51,7 +43,7 @@ export class PipelineRun implements PipelineScope {
   #branches = 0;
   #hasSettled = false;
   #isOpen = false;
-  #held: Held[] = [];
+  readonly #held: HeldRecords = new HeldRecords();
   isPaused: boolean;
   #onIdle: (() => void) | undefined;
   readonly #onEmpty: (() => void)[] = [];
@@ -70,7 +62,6 @@ export class PipelineRun implements PipelineScope {
     this.isPaused = context.isHalted === true;
     this.hasLinger = pipeline.stages.some(({ batch }) => batch.lingerMs > 0);
     this.firstOrder = context.tracker.nextOrder;
-    this.skips = new Skips(context.tracker);
     this.#router = new Router(pipeline);
     const known = countersForVersion(counters, pipeline.stages);
     this.stages = pipeline.stages.map((stage, at) =>
@@ -113,7 +104,7 @@ export class PipelineRun implements PipelineScope {
 
   /** True while records wait for a service, an edit or the store of dead letters. An open relay is at work, whatever failed before. */
   get isWaiting(): boolean {
-    if (this.#isOpen && this.#held.length > 0) return true;
+    if (this.#isOpen && !this.#held.isEmpty) return true;
     return this.stages.some((
       { trouble, awaitedQuota, buffered, busy, settings },
     ) =>
@@ -143,38 +134,35 @@ export class PipelineRun implements PipelineScope {
   }
 
   heldAt(stage: number): number {
-    return this.#held.reduce(
-      (sum, held) =>
-        held.stage === stage ? sum + held.buffer.countOf(held.records) : sum,
-      0,
-    );
+    return this.#held.countAt(stage);
   }
 
-  *findHeld(stage: number, slots: ReadonlySet<number>): Iterable<Sighting> {
-    for (const held of this.#held) {
-      const slot = held.stage === stage &&
-        held.buffer.slotAmong(slots, held.records);
-      if (slot) yield { slot, state: RecordState.Queued };
-    }
+  findHeld(stage: number, slots: ReadonlySet<number>): Iterable<Sighting> {
+    return this.#held.find(stage, slots);
   }
 
   /** By slot: the stages to which a source stage would send its held records. */
   routesOfHeld(stage: number): ReadonlyMap<number, readonly number[]> {
-    const routes = new Map<number, number[]>();
-    for (
-      const { buffer, records } of this.#held.filter((it) => it.stage === stage)
-    ) {
-      for (
-        const to of this.#router.route(stage, buffer.view, records).targets
-      ) {
-        forEach(
-          buffer,
-          to.records,
-          (i) => routes.getOrInsert(buffer.slots[i]!, []).push(to.stage),
-        );
+    return this.#held.routesAt(stage, this.#router);
+  }
+
+  duesOf(slot: number): readonly Dues[] {
+    return this.dues.of(slot);
+  }
+
+  /** Each branch, with the slot of its record. None after `close`, which has dropped some. */
+  *openBranches(): Iterable<readonly [slot: number, Branch]> {
+    if (this.#abort.signal.aborted) return;
+    for (const stage of this.stages) {
+      const slots = new Set(this.#held.slotsAt(stage.settings.index));
+      for (const [buffer, i] of stage.unforwarded()) {
+        slots.add(buffer.slots[i]!);
+      }
+      for (const { slot } of stage.deadLetters.find(everySlot)) slots.add(slot);
+      for (const slot of slots) {
+        yield [slot, { place: stage.giver, dues: this.dues.of(slot) }];
       }
     }
-    return routes;
   }
 
   /** Indexes of the source stages that accept records of the source. */
@@ -195,9 +183,8 @@ export class PipelineRun implements PipelineScope {
   }
 
   #hold(stage: number, buffer: RecordBuffer, records: Records): void {
-    buffer.retain();
     this.#branches += buffer.countOf(records);
-    this.#held.push({ stage, buffer, records });
+    this.#held.add({ stage, buffer, records });
   }
 
   /** Queues records that have waited at this stage in a replaced version. Each gets a new branch. */
@@ -210,13 +197,9 @@ export class PipelineRun implements PipelineScope {
   begin(stage: number, buffer: RecordBuffer, all: Records): void {
     const { counters, deadLetters, settings } = this.stages[stage]!;
     if ("awaitsEdit" in settings) return this.#hold(stage, buffer, all);
-    const { tracker, ports: { messageBytesMax } } = this.context;
+    const { messageBytesMax } = this.context.ports;
     this.#branches += buffer.countOf(all);
-    const wasSettled = (i: number) =>
-      tracker.passageOf(buffer.slots[i]!) === "settled";
-    const records = tracker.passed > 0
-      ? this.#without(buffer, all, wasSettled)
-      : all;
+    const records = dueAtSource(this, stage, buffer, all);
     const count = buffer.countOf(records);
     if (count === 0) return;
     counters.processed += count;
@@ -228,7 +211,7 @@ export class PipelineRun implements PipelineScope {
   /** Stops waiting for older versions, and sends on the records that waited. */
   open(): void {
     this.#isOpen = true;
-    this.#takeHeld(({ stage, buffer, records }) => {
+    this.#held.take(({ stage, buffer, records }) => {
       this.#branches -= buffer.countOf(records);
       this.begin(stage, buffer, records);
     });
@@ -247,7 +230,7 @@ export class PipelineRun implements PipelineScope {
     }
     this.#branches += buffer.countOf(records);
     if (hasPassed) return this.forward(stage, buffer, records);
-    if (run.settings.kind === "sink") this.#tap(stage, buffer, records);
+    if (run.settings.kind === "sink") tap(run, buffer, records);
     run.add(buffer, records);
   }
 
@@ -260,64 +243,10 @@ export class PipelineRun implements PipelineScope {
   }
 
   forward(stage: number, buffer: RecordBuffer, records: Records): void {
-    this.#tap(stage, buffer, records);
-    const found = this.#router.route(stage, buffer.view, records);
-    const hasReplays = this.context.replays.size > 0;
     const from = this.stages[stage]!;
-    const routed = hasReplays ? replayRoutes(from, buffer, found) : found;
-    const { targets, unrouted, unreadable } = routed;
-    const loose = buffer.countOf(unrouted);
-    if (targets.length !== 1 || loose > 0) {
-      if (targets.length > 0) this.#branch(buffer, records, routed);
-    }
-    const { counters, deadLetters } = from;
-    if (unreadable) {
-      forEach(
-        buffer,
-        this.#unlettered(stage, buffer, unreadable),
-        (i) => deadLetters.add(buffer, i, unreadableFailure(buffer.view, i)),
-      );
-    }
-    for (const target of targets) {
-      const next = this.stages[target.stage]!;
-      let sent = target.records;
-      if (hasReplays) {
-        sent = this.#without(
-          buffer,
-          sent,
-          (i) => wasSent(from, next, buffer.slots[i]!),
-        );
-      }
-      if (hasReplays || this.context.tracker.rewinds > 0) {
-        const isAstray = leadsAstray(this.context, this.pipeline, target.stage);
-        sent = this.#without(buffer, sent, (i) => isAstray(buffer.slots[i]!));
-      }
-      if (!this.skips.isEmpty) {
-        sent = this.#without(
-          buffer,
-          sent,
-          (i) =>
-            this.skips.skipsEdge(buffer, i, from.settings.id, next.settings),
-        );
-      }
-      if (this.context.tracker.passed > 0) {
-        const { tracker } = this.context;
-        const hasIt = (i: number) =>
-          skipsStage(
-            tracker.passageOf(buffer.slots[i]!),
-            next.giver,
-            buffer,
-            i,
-          );
-        sent = this.#without(buffer, sent, hasIt);
-      }
-      if (this.context.tracker.repairs > 0) sent = takenBy(next, buffer, sent);
-      counters.countSent(next.settings.id, buffer.countOf(sent));
-      if (next.settings.kind === "sink") this.#tap(target.stage, buffer, sent);
-      next.add(buffer, sent);
-    }
-    if (loose === 0) return;
-    endUnrouted(from, buffer, this.#unlettered(stage, buffer, unrouted), found);
+    tap(from, buffer, records);
+    const routed = this.#router.route(stage, buffer.view, records);
+    forwardRouted(this, from, buffer, records, routed);
   }
 
   addBranches(slot: number, branches: number): void {
@@ -399,7 +328,7 @@ export class PipelineRun implements PipelineScope {
   /** Removes all records for good. Calls `each` with the slot and the stage of each branch. */
   takeUnfinished(each: (slot: number, stage: number) => void): void {
     this.#abortAll();
-    this.#takeHeld(({ stage, buffer, records }) =>
+    this.#held.take(({ stage, buffer, records }) =>
       forEach(buffer, records, (i) => each(buffer.slots[i]!, stage))
     );
     for (const stage of this.stages) {
@@ -418,74 +347,12 @@ export class PipelineRun implements PipelineScope {
     for (const stage of this.stages) stage.servicesChanged();
   }
 
-  /** Returns the other records, and settles the branches of the skipped ones. */
-  #without(
-    { view, slots }: RecordBuffer,
-    records: Records,
-    isSkipped: (index: number) => boolean,
-  ): Records {
-    const all = records === "all" ? firstPositions(view.count) : records;
-    const skipped = new Set(all.filter(isSkipped));
-    if (skipped.size === 0) return records;
-    this.settle(Uint32Array.from(skipped, (i) => slots[i]!));
-    return all.filter((i) => !skipped.has(i));
-  }
-
-  /** A record that starts again does not become the same dead letter twice. */
-  #unlettered(stage: number, buffer: RecordBuffer, records: Records): Records {
-    if (this.skips.isEmpty) return records;
-    return this.#without(
-      buffer,
-      records,
-      (i) => this.skips.wasUnrouted(buffer, i, stage),
-    );
-  }
-
-  #tap(stage: number, { view }: RecordBuffer, records: Records): void {
-    const { context: { taps }, pipeline: { id, stages } } = this;
-    if (taps.size === 0) return;
-    for (const tap of taps) {
-      if (tap.pipelineId !== id || tap.stageId !== stages[stage]!.id) continue;
-      tap.offer(view, records);
-    }
-  }
-
   #empty(): void {
     for (const then of this.#onEmpty.splice(0)) then();
-  }
-
-  #takeHeld(each: (held: Held) => void): void {
-    for (const held of this.#held.splice(0)) {
-      each(held);
-      held.buffer.release();
-    }
   }
 
   #abortAll(): void {
     this.#abort.abort();
     this.#abortUntimed.abort();
-  }
-
-  /** Gives each record one branch for each target that gets it. */
-  #branch(
-    buffer: RecordBuffer,
-    records: Records,
-    { targets, unrouted, unreadable }: Routed,
-  ): void {
-    const { slots } = buffer;
-    if (
-      buffer.countOf(unrouted) === 0 &&
-      targets.every((target) => target.records === records)
-    ) {
-      const more = targets.length - 1;
-      forEach(buffer, records, (i) => this.addBranches(slots[i]!, more));
-      return;
-    }
-    for (const target of targets) {
-      forEach(buffer, target.records, (i) => this.addBranches(slots[i]!, 1));
-    }
-    forEach(buffer, unrouted, (i) => this.addBranches(slots[i]!, 1));
-    unreadable?.forEach((i) => this.addBranches(slots[i]!, 1));
-    forEach(buffer, records, (i) => this.addBranches(slots[i]!, -1));
   }
 }

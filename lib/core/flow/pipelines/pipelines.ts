@@ -1,6 +1,7 @@
 /** The pipelines that run on this router or sidecar, with their versions. */
 import type { CompiledPipeline } from "../../topology/types.ts";
 import { hasCounts, type PipelineCounters } from "../counters.ts";
+import { type FindPassages, passagesIn } from "../dues/standings.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { Lingers } from "./lingers.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
@@ -239,9 +240,9 @@ export class Pipelines {
   checkProgress(): void {
     for (const [id, { active, runs }] of this.#versions) {
       if (runs[0] !== active) this.#moves.moveIfStuck(id);
-      active?.skips.forgetSettled();
+      active?.dues.forgetSettled();
     }
-    const settled = this.#context.tracker.settledElsewhere();
+    const settled = this.#context.tracker.elsewhere.slots();
     if (settled.size === 0) return;
     for (const { stages } of this.#all()) {
       for (const stage of stages) stage.skip(settled);
@@ -256,6 +257,9 @@ export class Pipelines {
       for (const stage of stages) stage.withdraw(slots);
     }
   }
+
+  readonly passagesOf: FindPassages = (batches) =>
+    passagesIn(this.#context.tracker, this.#all(), batches);
 
   /** Notes that no more records arrive. */
   endIntake(): void {

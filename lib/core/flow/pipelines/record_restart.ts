@@ -1,22 +1,20 @@
 /**
  * Moves the records of replaced versions to the newest ones. A branch of a record stays at its stage, unless the edit
  * has changed something before that stage. The record then starts again in all readers that move together. It takes
- * only the way to the stages that it has left or that are altered, and skips each stage that has it (`skips.ts`).
+ * only the way to the stages that it has left or that are altered, and skips each stage that has it (`edit_dues.ts`).
  *
  * Take `in -> mail` and `in -> enrich -> book`, and put a mask before book. Order 1 waits at book, order 2 at enrich,
  * and both at mail. Order 1 starts again. So does order 2, which would otherwise overtake it. At mail, both stay.
  */
 import { JointEdit, type PipelineChange } from "../../topology/joint_edit.ts";
-import {
-  isSinkPlace,
-  placesFrom,
-  type StagePlace,
-} from "../../topology/places.ts";
+import type { StagePlace } from "../../topology/places.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
-import type { Giver } from "../acks/receipts.ts";
+import { Mark, type Receipt } from "../acks/receipts.ts";
+import { aheadOf, type Dues } from "../dues/dues.ts";
+import { Course } from "../dues/edit_dues.ts";
+import { Numbering } from "../dues/numbering.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
-import { type Skipped, skippedIn } from "./skips.ts";
 import { type Station, stationsOf } from "./stations.ts";
 
 export interface MovingReader extends Pick<PipelineChange, "befores"> {
@@ -27,13 +25,6 @@ export interface MovingReader extends Pick<PipelineChange, "befores"> {
 
 /** How a record enters a new version at its source: as a new record, or only on the way that the edit asks for. */
 type Entry = "whole" | "way";
-
-/** What a record does in one new version. */
-interface Course {
-  readonly skipped: Skipped;
-  /** The stages that it passes again. Undefined if it has not begun before, or does not start again. */
-  readonly way: ReadonlySet<number> | undefined;
-}
 
 /** The sources still wait for the same acks. */
 export function moveRecords(
@@ -59,13 +50,15 @@ class Move {
   readonly #entries: Map<PipelineRun, Map<number, Course>>;
   /** The records that their senders must send again. */
   readonly #rejected: Set<number> = new Set();
-  readonly #givers: Map<
+  readonly #receipts: Map<
     InboundBatch,
-    readonly (readonly Giver[] | undefined)[]
+    readonly (readonly Receipt[] | undefined)[]
   > = new Map();
+  /** For each new version, the course of each record that moves to it, by slot. */
+  readonly #moved: Map<PipelineRun, Map<number, Course>> = new Map();
   /** By all that decides about a course. */
   readonly #courses: Map<string, Course> = new Map();
-  readonly #numbers: Map<object | undefined, number> = new Map();
+  readonly #numbering: Numbering = new Numbering();
 
   constructor(context: FlowContext, readers: readonly MovingReader[]) {
     this.#context = context;
@@ -98,6 +91,8 @@ class Move {
       }
     }
     for (const [slot, stations] of bySlot) this.#decide(slot, stations);
+    for (const [next, courses] of this.#moved) this.#setDues(next, courses);
+    this.#noteVersions();
     this.#handOverKeys();
     // A stage can send records on at once, so the later ones get theirs first.
     const staying = this.#stations.filter(({ isHeld }) => !isHeld);
@@ -164,7 +159,7 @@ class Move {
     const nexts = [...entries.keys(), ...stations.map(({ next }) => next)];
     for (const next of new Set(nexts)) {
       const course = this.#courseIn(next, entries.get(next), slot, stations);
-      next.skips.set(slot, course.skipped);
+      this.#moved.getOrInsertComputed(next, () => new Map()).set(slot, course);
       if (entries.has(next)) this.#entries.get(next)!.set(slot, course);
     }
     if (origin === "replay") stations[0]!.next.takeReplay(slot);
@@ -203,34 +198,61 @@ class Move {
     slot: number,
     stations: readonly Station[],
   ): Course {
-    const { tracker } = this.#context;
-    const { batch, place } = tracker.originOf(slot);
-    const givers = this.#givers.getOrInsertComputed(
-      batch,
-      () => tracker.receipts.giversIn(batch),
-    )[place] ?? [];
-    const before = stations.find((it) => it.next === next)?.run.skips.of(slot);
-    const ahead = stations.flatMap((station) =>
-      station.stagesAhead(slot).map((stage) => ({
-        pipeline: station.pipeline,
-        stage,
-      }))
+    const receipts = this.#receiptsOf(slot);
+    const before = stations.find((it) => it.next === next)?.run.dues
+      .movedOf(slot)?.dues;
+    const branches = stations.flatMap((station) => station.branchesOf(slot));
+    const name = this.#numbering.nameOf(
+      [entry, next, before],
+      receipts.flatMap(({ giver, mark }) => [giver, mark]),
+      ...branches.map(({ place, dues }) => [place.stage, ...dues]),
     );
-    const numbers = [
-      next,
-      before,
-      ...ahead.map(({ stage }) => stage),
-      ...givers,
-    ]
-      .map((it) => this.#numbers.getOrInsert(it, this.#numbers.size));
-    return this.#courses.getOrInsertComputed(`${entry} ${numbers}`, () => {
+    return this.#courses.getOrInsertComputed(name, () => {
       const { pipeline } = next, edit = this.#edit;
-      const owed = ahead.flatMap(placesFrom).filter(isSinkPlace);
       const left = stations.filter((it) => !this.#stays(slot, it));
       const way = entry === "way" ? edit.wayIn(pipeline, left) : undefined;
-      const history = { givers, owed, closed: before?.closed };
-      return { way, skipped: skippedIn(pipeline, edit, history, way) };
+      const ahead = aheadOf(branches);
+      const history = { receipts, ahead, closed: before?.closed };
+      return new Course(pipeline, edit, history, way);
     });
+  }
+
+  #receiptsOf(slot: number): readonly Receipt[] {
+    const { tracker } = this.#context;
+    const { batch, place } = tracker.originOf(slot);
+    return this.#receipts
+      .getOrInsertComputed(batch, () => tracker.receipts.of(batch))[place] ??
+      [];
+  }
+
+  /** Gives each record its dues in a new version. */
+  #setDues(next: PipelineRun, courses: ReadonlyMap<number, Course>): void {
+    const { tracker } = this.#context, { resent } = next.dues;
+    const distinct = [...new Set(courses.values())];
+    const lacking = new Set(distinct.flatMap((it) => [...it.lacking]));
+    const dues = new Map<Course, Dues>(
+      distinct.map((it) => [it, { ...it.duesBeside(lacking), resent }]),
+    );
+    for (const [slot, course] of courses) {
+      const receipts = this.#receiptsOf(slot);
+      next.dues.setMoved(slot, {
+        dues: dues.get(course)!,
+        takenParts: course.partsOf(receipts, false),
+        unroutedParts: course.partsOf(receipts, true),
+      });
+      for (const giver of course.owedGivers) {
+        tracker.note(giver, [slot], Mark.Owed);
+      }
+    }
+  }
+
+  /** A stop after the edit judges the records by the new versions. */
+  #noteVersions(): void {
+    const afters = [...this.#entries.keys()].map(({ pipeline }) => pipeline);
+    for (const batch of this.#receipts.keys()) {
+      batch.pipelines &&= batch.pipelines
+        .filter(({ id }) => afters.every((it) => it.id !== id)).concat(afters);
+    }
   }
 
   /** A dedupe stage goes on watching the records that have passed it. */

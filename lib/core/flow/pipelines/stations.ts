@@ -1,6 +1,7 @@
 /** Takes the records out of a replaced version, stage by stage, and lets them go on at the same stage of a new one. */
 import { placesFrom, type StagePlace } from "../../topology/places.ts";
 import type { CompiledPipeline, CompiledStage } from "../../topology/types.ts";
+import type { Branch } from "../dues/dues.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { StageRun } from "../stages/stage_run.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
@@ -55,15 +56,19 @@ export class Station implements StagePlace {
   /** True if an earlier edit has closed an edge for one of its records, here or further on. */
   get skipsEdges(): boolean {
     const ids = placesFrom(this).map(({ stage }) => stage.id);
-    const skipped = new Set(this.slots.map((slot) => this.run.skips.of(slot)));
-    return skipped.values().some((it) => ids.some((id) => it?.closed.has(id)));
+    const dues = new Set(
+      this.slots.map((it) => this.run.dues.movedOf(it)?.dues),
+    );
+    return dues.values().some((it) => ids.some((id) => it?.closed.has(id)));
   }
 
-  /** The stages that a record has next in the old version. */
-  stagesAhead(slot: number): readonly CompiledStage[] {
-    if (!this.isHeld) return [this.stage];
-    const indexes = this.#routesOfHeld.get(slot) ?? [];
-    return indexes.map((index) => this.pipeline.stages[index]!);
+  /** Where a record is in the old version. One that has not begun counts as being at its next stages. */
+  branchesOf(slot: number): Branch[] {
+    const { pipeline } = this, dues = this.run.dues.of(slot);
+    const stages = this.isHeld
+      ? this.#routesOfHeld.get(slot)?.map((at) => pipeline.stages[at]!) ?? []
+      : [this.stage];
+    return stages.map((stage) => ({ place: { pipeline, stage }, dues }));
   }
 
   /** Queues the records that stay, in their order, and frees the others. */

@@ -57,11 +57,6 @@ export function replayRoutes(
   return towardGoals(run.pipeline, settings.index, routed, view.count, goalOf);
 }
 
-/** True if `next` has got a replayed record from this stage before. */
-export function wasSent(from: StageRun, next: StageRun, slot: number): boolean {
-  return sentBefore(from, slot).includes(next.settings.id);
-}
-
 /** The ids of the stages that got a replayed record from this stage before. */
 function sentBefore(
   { run, settings }: StageRun,

@@ -2,6 +2,7 @@
  * An operator's request to make a held record a dead letter. The batch makes no call while the dead letter is stored,
  * and only then goes on without the record. So if the store refuses, nothing has changed.
  */
+import { markOf } from "../acks/receipts.ts";
 import { RecordStatus } from "../calls/lane_batch.ts";
 import type { FailedRecord } from "../ports.ts";
 import type { HeldFacts } from "./held_record.ts";
@@ -65,10 +66,10 @@ export class AsideRequest {
     stage.counters.namesSetAside = [...names, name].slice(-namesSetAsideMax);
     calls.takeOut((at) => at === position);
     batch.statuses[position] = RecordStatus.Done;
-    const part = batch.buffer(position).partOf(batch.indexes[position]!);
+    const mark = markOf(batch.buffer(position), batch.indexes[position]!);
     stage.deadLetters.settleStored(
       batch.slots[position]!,
-      part,
+      mark,
       letter,
       failure,
     );

@@ -2,7 +2,7 @@
 import type { SourceAccount } from "../acks/budget.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import type { MadeRecords, WrittenRecords } from "../calls/stage_call.ts";
-import { childLineage, hashOfNames } from "../lineage.ts";
+import { Mark } from "../acks/receipts.ts";
 import type { NextStep } from "./retries.ts";
 import type { LaneStage } from "./lane_stage.ts";
 
@@ -45,9 +45,9 @@ export class BatchOutcomes {
     if (outputs) {
       const buffer = this.#stage.outputs
         .bufferOf(outputs, this.#account!, records);
-      const hasParts = split.length > 0 ||
-        this.#batch.buffers.some(({ parts }) => parts !== 0);
-      if (hasParts) buffer.parts = this.#partsOf(outputs.view.count);
+      if (split.length > 0 || this.#hasParts) {
+        buffer.parts = this.#partsOf(outputs.view.count);
+      }
       this.#batch.addOutputs(buffer);
     }
     for (const { slot, more } of split) run.addBranches(slot, more);
@@ -86,31 +86,36 @@ export class BatchOutcomes {
 
   /** Settles records that need no further call. */
   skip(positions: Uint32Array): void {
-    noteMissed(this.#stage, this.#batch.slotsOf(positions));
+    noteLeft(this.#stage, this.#batch.slotsOf(positions));
     this.#settle(positions);
   }
 
-  /** The number of parts counts too: if an edit changes it, the same place can have another part. */
-  #partsOf(outputs: number): Float64Array {
-    const batch = this.#batch, parts = new Float64Array(outputs);
-    const hash = hashOfNames(this.#stage.settings.id);
-    batch.eachOfNextOutputs((position, start, end) => {
-      const whole = batch.buffer(position).partOf(batch.indexes[position]!);
-      const count = end - start;
-      for (let i = start; i < end; i++) {
-        parts[i] = count === 1
-          ? whole
-          : childLineage(whole, hash + count, i - start, false);
-      }
+  #partsOf(outputs: number): Uint8Array {
+    const parts = new Uint8Array(outputs);
+    this.#batch.eachOfNextOutputs((position, start, end) => {
+      if (end - start > 1 || this.#isPart(position)) parts.fill(1, start, end);
     });
     return parts;
+  }
+
+  #isPart(position: number): boolean {
+    return this.#batch.buffer(position).isPart(this.#batch.indexes[position]!);
+  }
+
+  get #hasParts(): boolean {
+    return this.#batch.buffers.some(({ parts }) => parts !== undefined);
   }
 
   /** Counts and settles records that end here without reaching a sink. */
   #end(positions: Uint32Array, how: "filtered" | "dropped"): void {
     if (positions.length === 0) return;
     this.#stage.counters[how] += positions.length;
-    this.#stage.run.context.counters[how] += positions.length;
+    const { run: { context }, giver } = this.#stage;
+    context.counters[how] += positions.length;
+    if (this.#hasParts) {
+      const parts = positions.filter((it) => this.#isPart(it));
+      context.tracker.note(giver, this.#batch.slotsOf(parts), Mark.Kept);
+    }
     this.#settle(positions);
   }
 
@@ -120,8 +125,16 @@ export class BatchOutcomes {
   }
 }
 
+/** The branches of these records end before the stage is done with them. */
+export function noteLeft(stage: LaneStage, slots: Uint32Array): void {
+  const { run, giver: place } = stage;
+  const isWithdrawn = (slot: number) =>
+    run.context.tracker.leave(slot, { place, dues: run.duesOf(slot) });
+  noteMissed(stage, slots.filter((slot) => !isWithdrawn(slot)));
+}
+
 /** These records will be settled without arriving, so no dedupe stage may remember their keys. */
-export function noteMissed(
+function noteMissed(
   { run, settings }: LaneStage,
   slots: Uint32Array,
 ): void {

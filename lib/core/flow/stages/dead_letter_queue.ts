@@ -10,7 +10,7 @@
  *   c passes, and x gets its room.
  */
 import type { SourceAccount } from "../acks/budget.ts";
-import type { Giver } from "../acks/receipts.ts";
+import { type Giver, markOf } from "../acks/receipts.ts";
 import { type Failure, failureOf } from "../failure.ts";
 import { noChecksum } from "../../../base/content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
@@ -46,8 +46,8 @@ interface Waiting {
   readonly sinceMs: number | undefined;
   readonly deadLetter: FailedRecord;
   readonly giver: Giver;
-  /** As in `RecordBuffer`. */
-  readonly part: number;
+  /** Of its receipt. */
+  readonly mark: number;
 }
 
 export class DeadLetterQueue {
@@ -112,7 +112,7 @@ export class DeadLetterQueue {
     const sinceMs = buffer.queuedMs;
     const queue = replay ? this.#replayed : this.#waiting;
     const giver = tried ? this.#stage.giver : this.#routes;
-    const part = buffer.partOf(i);
+    const mark = markOf(buffer, i);
     queue.push({
       slot,
       account,
@@ -120,7 +120,7 @@ export class DeadLetterQueue {
       deadLetter,
       isUncounted,
       giver,
-      part,
+      mark,
     });
     if (replay && queue.length === 1) this.tryNow();
     else this.#put();
@@ -169,12 +169,12 @@ export class DeadLetterQueue {
   /** Settles a record whose dead letter the caller has stored. */
   settleStored(
     slot: number,
-    part: number,
+    mark: number,
     deadLetter: FailedRecord,
     failure: Failure,
   ): void {
     this.#noteFailed(slot, failure);
-    this.#noteStored({ slot, part, deadLetter, giver: this.#stage.giver });
+    this.#noteStored({ slot, mark, deadLetter, giver: this.#stage.giver });
     this.#stage.run.settle(Uint32Array.of(slot));
   }
 
@@ -224,15 +224,13 @@ export class DeadLetterQueue {
 
   /** After an edit, the record skips the stage, or a replay would repeat it. */
   #noteStored(
-    { slot, part, deadLetter, giver }: Pick<
+    { slot, mark, deadLetter, giver }: Pick<
       Waiting,
-      "slot" | "part" | "deadLetter" | "giver"
+      "slot" | "mark" | "deadLetter" | "giver"
     >,
   ): void {
     const { run: { context }, counters } = this.#stage;
-    const { batch, place } = context.tracker.originOf(slot);
-    const write = context.tracker.receipts.writerOf(batch, giver);
-    write(place, part, deadLetter.lineage);
+    context.tracker.note(giver, [slot], mark);
     counters.deadLettered++;
     context.counters.deadLettered++;
     context.tracer?.deadLettered(slot, deadLetter);

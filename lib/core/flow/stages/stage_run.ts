@@ -11,7 +11,7 @@ import { haveSamePolicies } from "../../topology/failure_policies.ts";
 import { targetsOf } from "../../topology/route.ts";
 import type { CompiledStage } from "../../topology/types.ts";
 import type { StageCounters } from "../counters.ts";
-import { noteMissed } from "./batch_outcomes.ts";
+import { noteLeft } from "./batch_outcomes.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { DedupeRun } from "./dedupe_run.ts";
 import { loadOf, type StageFacts } from "../limit/stage_facts.ts";
@@ -419,7 +419,7 @@ export class StageRun implements LaneStage {
       this.dedupe?.claims.takeOut(slots) ??
         this.#lanes.flatMap(({ queue }) => queue.takeOut(slots)),
     );
-    noteMissed(this, queued);
+    noteLeft(this, queued);
     this.#waiting -= queued.length;
     this.run.settle(queued);
     this.#unblock();

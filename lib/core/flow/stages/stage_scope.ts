@@ -5,6 +5,7 @@ import type { StageRate } from "../../rate/stage_rate.ts";
 import type { Giver } from "../acks/receipts.ts";
 import type { IsCached } from "../calls/lookup_cache.ts";
 import type { StageCounters } from "../counters.ts";
+import type { Dues } from "../dues/dues.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { Sighting } from "../traces/sighting.ts";
 
@@ -26,6 +27,8 @@ export interface PipelineScope {
   heldAt(stage: number): number;
   /** Finds the held records that are in these slots. */
   findHeld(stage: number, slots: ReadonlySet<number>): Iterable<Sighting>;
+  /** What a record that has come again still owes. Empty for an ordinary record. */
+  duesOf(slot: number): readonly Dues[];
   /** Sends records to the stages behind `stage`. Each record has one branch there. */
   forward(stage: number, buffer: RecordBuffer, records: Records): void;
   /** Adds branches to a record. The number can be negative. */

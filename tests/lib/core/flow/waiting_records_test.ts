@@ -1,109 +1,10 @@
 /** An edit while records wait: each sink gets each record once, in order, and as the new version would make it. */
 import { assertEquals } from "@std/assert";
-import { Code } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
-import { pipelineOf, sinks } from "../../../fixtures/flow/path_pipelines.ts";
+import { Shop } from "../../../fixtures/flow/text_shop.ts";
 import {
-  type SeenRecord,
   type Service,
   writesAll,
 } from "../../../fixtures/flow/world_services.ts";
-import { order } from "../../../fixtures/flow/world_source.ts";
-
-const bytes = (text: string) => new TextEncoder().encode(text);
-const textOf = ({ payload }: SeenRecord) => new TextDecoder().decode(payload);
-
-const transforms: Record<string, (text: string) => string[]> = {
-  enrich: (text) => [text],
-  check: (text) => [text],
-  mask: (text) => [text.toUpperCase()],
-  split: (text) => [...text],
-  clean: (text) => [...text].filter((letter) => letter !== "x"),
-  first: (text) => text < "c" ? [text] : [],
-  rest: (text) => text < "c" ? [] : [text],
-  none: () => [],
-};
-
-class Shop extends FlowWorld {
-  readonly #input = this.source();
-  readonly #got = new Map<string, string[]>();
-  #sent = 0;
-  /** Services that are away, or "SERVICE TEXT" for one record. */
-  away: readonly string[];
-  refused: readonly string[] = [];
-
-  constructor(away: readonly string[]) {
-    super();
-    this.away = away;
-    for (const name of [...sinks, ...Object.keys(transforms)]) {
-      this.serve(name, this.#serviceOf(name));
-    }
-  }
-
-  /** One command, with the paths of each pipeline. */
-  apply(...pipelines: readonly string[]): void {
-    const release = this.flow.holdSources();
-    for (const [at, paths] of pipelines.entries()) {
-      this.flow.setPipeline(pipelineOf(`p${at}`, paths));
-    }
-    release();
-    this.time.pass(2_000);
-  }
-
-  /** The type of a record is its first letter. */
-  send(texts: string): void {
-    this.#input.push(
-      texts.split(" ").map((text) =>
-        order(++this.#sent, {
-          key: bytes("key"),
-          recordType: text[0],
-          payload: bytes(text),
-        })
-      ),
-    );
-    this.time.pass(2_000);
-  }
-
-  /** Ends the outage, and compares what the services have got. */
-  assertEnd(expected: Record<string, string>): void {
-    this.away = [];
-    this.time.pass(600_000);
-    const got = Object.keys(expected)
-      .map((name) => [name, this.#got.get(name)?.join(" ") ?? ""]);
-    assertEquals(Object.fromEntries(got), expected);
-    assertEquals(this.#input.outcomes(), Array(this.#sent).fill("Accepted"));
-    const { records, bytes } = this.flow.inFlight;
-    assertEquals([records, bytes], [0, 0]);
-    void this.flow.close();
-  }
-
-  #serviceOf(name: string): Service {
-    return (records) => {
-      const texts = records.map(textOf);
-      const own = [name, ...texts.map((text) => `${name} ${text}`)];
-      if (own.some((it) => this.away.includes(it))) {
-        return { error: Code.Unavailable, noAnswer: "unsent" };
-      }
-      if (own.some((it) => this.refused.includes(it))) {
-        return { error: Code.InvalidArgument };
-      }
-      this.#got.getOrInsert(name, []).push(...texts);
-      if (sinks.includes(name)) return writesAll(records);
-      const results = records.map((record) => {
-        const outputs = transforms[name]!(textOf(record));
-        return {
-          originalId: record.id,
-          status: outputs.length > 0 ? 1 : 2,
-          outputRecords: outputs.map((it) => ({
-            ...record,
-            payload: bytes(it),
-          })),
-        };
-      });
-      return { results };
-    };
-  }
-}
 
 interface Situation {
   readonly away: readonly string[];
@@ -187,14 +88,14 @@ const situations: Record<string, Situation> = {
     ],
     got: { book: `${all} ${masked}` },
   },
-  "a sink gets only the parts that it lacks, behind a new mask": {
+  "a sink that lacks a part gets all parts that a new mask has changed": {
     away: ["book c"],
     sent: "abcd ef",
     versions: [
       ["in split book, split mail"],
       ["in mask split book, split mail"],
     ],
-    got: { book: "a b C D E F", mail: "a b c d e f" },
+    got: { book: "a b A B C D E F", mail: "a b c d e f" },
   },
   "a sink that has all parts gets none of a mended split": {
     away: ["book"],

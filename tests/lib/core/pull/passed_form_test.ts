@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { checkpointBytesMax } from "../../../../lib/core/cluster/limits.ts";
-import { printsOf } from "../../../../lib/core/flow/acks/record_print.ts";
+import { settled } from "../../../../lib/core/flow/dues/passage.ts";
 import {
   decodePassed,
   encodePassed,
@@ -10,7 +10,7 @@ import {
 const receipt = "mail 0123456789ab part 0";
 const passed = {
   prints: [2 ** 48 - 1, 2 ** 32, 7],
-  passages: [new Set([receipt]), undefined, "settled" as const],
+  passages: [new Set([receipt]), undefined, settled],
 };
 
 Deno.test("the stored form of passed records opens, but only for its cursor", () => {
@@ -35,15 +35,4 @@ Deno.test("encodePassed() keeps the first records that fit into a checkpoint", (
     assertEquals(kept.prints.at(-1), length - 1);
     assertEquals(kept.passages.at(-1), passages[length - 1]);
   }
-});
-
-Deno.test("the print of a record has its idempotency key and content, and not its number", () => {
-  const printOf = (number: number, key: number, payload: number) => {
-    const id = [0x18, number, 0x22, 1, key];
-    const bytes = Uint8Array.of(0x0a, id.length, ...id, 0x22, 1, payload);
-    return printsOf({ bytes, starts: [0], ends: [bytes.length] }, 1)[0];
-  };
-  assertEquals(printOf(1, 1, 1), printOf(2, 1, 1));
-  const others = [printOf(1, 1, 1), printOf(1, 2, 1), printOf(1, 1, 2)];
-  assertEquals(new Set(others).size, 3);
 });

@@ -5,6 +5,7 @@ import {
   placesFrom,
   placesIn,
   sinkTargetOf,
+  wayDigest,
 } from "../../../../lib/core/topology/places.ts";
 import { placedPipeline } from "../../../../lib/core/topology/placed_pipeline.ts";
 import { pipelineOf } from "../../../fixtures/flow/path_pipelines.ts";
@@ -15,9 +16,8 @@ const at = (id: string, pipeline = shop) =>
 
 Deno.test("a place knows its paths, its conditions, and the stages behind it", () => {
   assertEquals(["book", "mail"].map((id) => pathsTo(at(id))), [2, 1]);
-  const conditions = ["book", "mail"].map((id) => conditionsBefore(at(id)))
-    .map(({ all, seesParts }) => [all.size, seesParts]);
-  assertEquals(conditions, [[1, false], [2, true]]);
+  const conditions = ["book", "mail"].map((id) => conditionsBefore(at(id)));
+  assertEquals(conditions.map(({ size }) => size), [1, 2]);
   const behind = placesFrom(at("split")).map(({ stage }) => stage.id);
   assertEquals(behind, ["split", "book", "mail"]);
 });
@@ -27,4 +27,20 @@ Deno.test("sinks of two pipelines have one target, unless consumers pull them", 
   assertEquals(sinkTargetOf(at("out", other)), sinkTargetOf(at("book")));
   const relayed = placedPipeline(other, ({ kind }) => kind === "sink");
   assertEquals(sinkTargetOf(at("out", relayed)), "other/out");
+});
+
+Deno.test("the digest of a way changes only with what lies before the stage", () => {
+  const digestOf = (paths: string) =>
+    wayDigest(at("book", pipelineOf("shop", paths)));
+  const same = [
+    "in f=check book:a, in mail",
+    "in mask mail, in f=check book:a",
+  ];
+  assertEquals(new Set(same.map(digestOf)).size, 1);
+  const others = [
+    "in f=check book:b",
+    "in f=mask book:a",
+    "in f=check:a book:a",
+  ];
+  assertEquals(new Set([...same, ...others].map(digestOf)).size, 4);
 });

@@ -3,30 +3,20 @@ import {
   type InboundBatch,
   Outcome,
 } from "../../../../../lib/core/flow/acks/inbound_batch.ts";
-import { skipsStage } from "../../../../../lib/core/flow/acks/passage.ts";
 import { ReadTrail } from "../../../../../lib/core/flow/acks/read_trail.ts";
-import { Receipts } from "../../../../../lib/core/flow/acks/receipts.ts";
+import { duesOfPassage } from "../../../../../lib/core/flow/dues/passage.ts";
+import { passageNow } from "../../../../../lib/core/flow/dues/passage_now.ts";
 import { placesIn } from "../../../../../lib/core/topology/places.ts";
+import { pipelineOf } from "../../../../fixtures/flow/path_pipelines.ts";
 
 const all = ["book", "log", "mail"];
-const pipeline = {
-  id: "shop",
-  sources: [],
-  stages: all.map((id) => ({
-    id,
-    kind: "sink",
-    delivery: "pull",
-    selector: {},
-    routes: { kind: "fixed", targets: [] },
-  })),
-};
-const sinks = placesIn(pipeline);
-const wholeRecords = { partOf: () => 0, lineageOf: () => 0 };
+const pipeline = pipelineOf("shop", "in book, in log=audit, in mail");
+const sinks = placesIn(pipeline).slice(1);
 const forMail = { id: 1, sinks: ["mail"] };
 
 class Read {
   readonly trail = new ReadTrail();
-  readonly #receipts = new Receipts();
+  readonly #passages = new Map();
 
   /** The read after a clean stop. */
   next(): Read {
@@ -45,15 +35,21 @@ class Read {
       rewound,
       view: { serialized },
     } as unknown as InboundBatch;
-    this.trail.taken(batch, this.#receipts, [{ run: { pipeline } }]);
-    const passage = batch.passages?.[0];
-    const due = sinks.filter((it) =>
-      passage !== "settled" && !skipsStage(passage, it, wholeRecords, 0) &&
-      (rewound?.sinks ?? all).includes(it.stage.id)
+    const find = (batches) => batches.map((it) => [this.#passages.get(it)]);
+    this.trail.taken(batch, find, [{ run: { pipeline } }]);
+    const inherited = batch.passages?.[0];
+    const closed = duesOfPassage(inherited ?? new Set(), pipeline).closed;
+    const due = sinks.filter(({ stage: { id } }) =>
+      !closed.get("in")!.has(id) && (rewound?.sinks ?? all).includes(id)
     );
-    const done = due.filter(({ stage }) => !stuck.includes(stage.id));
-    for (const it of done) this.#receipts.writerOf(batch, it)(0, 0, 0);
-    if (done.length === due.length) {
+    const branches = due.filter(({ stage }) => stuck.includes(stage.id))
+      .map((place) => ({ place, dues: [] }));
+    const standing = { branches, inherited, awaitedAt: [], receipts: [] };
+    this.#passages.set(
+      batch,
+      passageNow({ ...standing, pipelines: [pipeline] }),
+    );
+    if (branches.length === 0) {
       batch.outcomes[0] = Outcome.Accepted;
       this.trail.acked(batch, false);
     }
@@ -125,7 +121,10 @@ Deno.test("a read that begins within a rewind skips what is settled", () => {
   assertEquals(sent(read.next()), ["", "", "", "", ""]);
 });
 
-Deno.test("the stored receipt for all parts of a record keeps its form", () => {
+Deno.test("the stored notes about a settled record keep their form", () => {
   const { passages } = afterReset([1]).trail.passed();
-  assertMatch([...passages[0]!].join(), /^mail [\da-f]{12} part all$/);
+  assertMatch(
+    [...passages[0]!].join(),
+    /^mail ([\da-f]{12}) way [\da-f]{12},mail \1 part all$/,
+  );
 });

@@ -2,33 +2,46 @@ import { assertEquals } from "@std/assert";
 import type { InboundBatch } from "../../../../../lib/core/flow/acks/inbound_batch.ts";
 import {
   type Giver,
-  partReceiptsMax,
+  Mark,
+  partPrintsMax,
   Receipts,
 } from "../../../../../lib/core/flow/acks/receipts.ts";
 
 const [batch, later] = [{}, {}] as [InboundBatch, InboundBatch];
-const mail = { isUnrouted: false } as Giver;
+const giver = { isUnrouted: false } as Giver;
+const partWith = (print: number) => -4 - print;
 
-Deno.test("Receipts know a record by its place, and by its part or its lineage", () => {
-  const receipts = new Receipts();
-  receipts.writerOf(batch, mail)(1, 7, 9);
-  const has = (place: number, mark: "part" | "lineage", value: number) =>
-    receipts.has({ batch, place }, mail, mark, value);
-  assertEquals([has(1, "part", 7), has(1, "lineage", 9)], [true, true]);
-  assertEquals([has(1, "part", 9), has(0, "part", 7)], [false, false]);
-  assertEquals([...receipts.giversIn(batch)], [undefined, [mail]]);
+Deno.test("Receipts have each mark of a record once, and each print of its parts", () => {
+  const receipts = new Receipts(), write = receipts.writerOf(batch, giver);
+  for (const mark of [9, 9, partWith(7), Mark.Kept, partWith(7), 9]) {
+    write(1, mark);
+  }
+  write(2, 9);
+  const whole = { giver, mark: 9, prints: [] };
+  assertEquals(
+    [...receipts.of(batch)],
+    [
+      undefined,
+      [
+        whole,
+        { giver, mark: Mark.Part, prints: [7, 7] },
+        { giver, mark: Mark.Kept, prints: [] },
+      ],
+      [whole],
+    ],
+  );
   receipts.forget(batch);
-  assertEquals(receipts.giversIn(batch), []);
+  assertEquals(receipts.of(batch), []);
 });
 
-Deno.test("Receipts keep only the first part of a record while they are full", () => {
-  const receipts = new Receipts(), fill = receipts.writerOf(batch, mail);
-  for (let part = 1; part <= partReceiptsMax + 1; part++) fill(0, part, part);
-  const keeps = (part: number): boolean => {
-    receipts.writerOf(later, mail)(0, part, part);
-    return receipts.has({ batch: later, place: 0 }, mail, "part", part);
+Deno.test("Receipts note a part without its print while they are full", () => {
+  const receipts = new Receipts(), fill = receipts.writerOf(batch, giver);
+  for (let part = 1; part <= partPrintsMax; part++) fill(0, partWith(part));
+  const printsAfter = (print: number) => {
+    receipts.writerOf(later, giver)(0, partWith(print));
+    return receipts.of(later)[0]!.map(({ prints }) => prints);
   };
-  assertEquals([keeps(1), keeps(2)], [true, false]);
+  assertEquals(printsAfter(1), [[]]);
   receipts.forget(batch);
-  assertEquals(keeps(3), true);
+  assertEquals(printsAfter(2), [[2]]);
 });

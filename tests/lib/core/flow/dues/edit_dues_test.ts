@@ -1,0 +1,49 @@
+/** An edit while a sink has only some parts of a record. It must get the others, and none again that has not changed. */
+import { assertEquals } from "@std/assert";
+import { Shop } from "../../../../fixtures/flow/text_shop.ts";
+
+Deno.test("parts that come in another order are known by their content", () => {
+  const shop = new Shop(["book b"]);
+  shop.apply("in f=split book");
+  shop.send("abc");
+  shop.apply("in f=back book");
+  shop.assertEnd({ book: "a c b" });
+});
+
+Deno.test("a sink that has one of two equal parts gets the other, also after a second edit", () => {
+  const shop = new Shop(["book b"]);
+  shop.apply("in split book");
+  shop.send("aba");
+  shop.apply("in check split book");
+  shop.apply("in enrich split book");
+  shop.assertEnd({ book: "a b a" });
+});
+
+Deno.test("a confirmed part does not land behind a newer record that is settled", () => {
+  const keyOf = (text: string) => text[0];
+  const shop = new Shop([], { keyOf, replaces: "stage", sinkLanes: 8 });
+  shop.failing = ["book b1"];
+  shop.apply("in words book");
+  shop.send("a1+b1 a2");
+  assertEquals(shop.gotBy("book"), "a1 a2");
+  shop.apply("in check words book");
+  shop.assertEnd({ book: "a1 a2 b1" });
+});
+
+Deno.test("a part does not become the same dead letter twice", () => {
+  const shop = new Shop(["book c"]);
+  shop.refused = ["book a"];
+  shop.apply("in split book");
+  shop.send("abc");
+  shop.apply("in check split book");
+  shop.assertEnd({ book: "b c" });
+  assertEquals(shop.letters.length, 1);
+});
+
+Deno.test("a sink that has all records keeps them from its transform, although it replaces", () => {
+  const shop = new Shop(["book"], { replaces: "stage" });
+  shop.apply("in book, in check mail");
+  shop.send("a b");
+  shop.apply("in mask book, mask check mail");
+  shop.assertEnd({ book: "A B", check: "a b", mail: "a b" });
+});

@@ -1,0 +1,85 @@
+/** After a stop, an older record comes to a sink that has newer ones. The newest value of each key must win. */
+import { assertEquals } from "@std/assert";
+import { Shop } from "../../../../fixtures/flow/text_shop.ts";
+
+const setup = { isRead: true, replaces: "stage", sinkLanes: 8 } as const;
+const keyOf = (text: string) => text[0];
+
+/** The part "b1" blocks its lane, and the later records pass it. */
+function blocked(): Shop {
+  const shop = new Shop([], { ...setup, keyOf });
+  shop.failing = ["book b1"];
+  shop.apply("in words book");
+  shop.send("a1+b1 a2 c2");
+  return shop.end("stop");
+}
+
+/** What "book" has got, in the order of each key. */
+function byKey(shop: Shop): string {
+  shop.failing = shop.away = [];
+  shop.time.pass(600_000);
+  return shop.gotBy("book").split(" ")
+    .sort((a, b) => keyOf(a).localeCompare(keyOf(b))).join(" ");
+}
+
+Deno.test("a settled record follows the repeated part with its key, and no other does", () => {
+  const shop = blocked();
+  shop.send("a1+b1 a2 c2");
+  assertEquals(byKey(shop), "a1 a2 a1 a2 b1 c2");
+});
+
+Deno.test("it also follows if the read stops again before it", () => {
+  let shop = blocked();
+  shop.failing = [];
+  shop.send("a1+b1");
+  shop = shop.end("stop");
+  shop.send("a2");
+  assertEquals(byKey(shop), "a1 a2 a1 a2 b1 c2");
+});
+
+for (const away of ["words a2", "book a2"]) {
+  Deno.test(`it also follows if the read stops again while it waits at "${away}"`, () => {
+    let shop = blocked();
+    shop.failing = [];
+    shop.send("a1+b1");
+    shop.away = [away];
+    shop.send("a2");
+    shop = shop.end("stop");
+    shop.send("a2");
+    assertEquals(byKey(shop), "a1 a2 a1 a2 b1 c2");
+  });
+}
+
+Deno.test("it also follows if the read stops again before the older record is repeated", () => {
+  let shop = blocked();
+  shop.away = ["words"];
+  shop.send("a1+b1 a2 c2");
+  shop = shop.end("stop");
+  shop.away = [];
+  shop.send("a1+b1 a2 c2");
+  assertEquals(byKey(shop), "a1 a2 a1 a2 b1 c2");
+});
+
+Deno.test("a record that waits at a sink makes no other come again", () => {
+  const shop = new Shop([], { ...setup, keyOf });
+  shop.failing = ["book b1"];
+  shop.apply("in check book");
+  shop.send("b1 a2 c2");
+  const next = shop.end("stop");
+  next.send("b1 a2 c2");
+  assertEquals(byKey(next), "a2 b1 c2");
+  assertEquals(next.gotBy("check"), "b1 a2 c2 b1");
+});
+
+Deno.test("a confirmed record follows an older one that a mended filter lets through", () => {
+  const shop = new Shop(["audit"], {
+    ...setup,
+    keyOf: (it) => it[1],
+    sinkLanes: 1,
+  });
+  shop.apply("in audit, in f=rest book");
+  shop.send("c3 a1 c1 c2");
+  const next = shop.end("stop", "in audit, in f=check book");
+  next.send("c3 a1 c1 c2");
+  next.assertEnd({ book: "c3 c1 c2 a1 c1", check: "a1 c1 c2" });
+});
