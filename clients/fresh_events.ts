@@ -31,11 +31,12 @@ export class FreshEvents {
     this.#partition = freshPartition;
   }
 
-  /** The records have their keys. Only a retry can have a number. */
+  /** The records have their keys. Only a retry can have a number. `soFar` is as in `PushedRecords`. */
   async push(
     records: readonly MessageInit<Record>[],
     kind: PushKind = "keyed",
     series?: number,
+    soFar?: RecordOutcome[],
   ): Promise<readonly RecordOutcome[]> {
     const partition = this.#partition;
     const numbered = records.map((record) => ({
@@ -46,7 +47,7 @@ export class FreshEvents {
         sequenceNumber: record.id?.sequenceNumber ?? this.#next++,
       },
     }));
-    const outcomes = await this.#connection.push(numbered, kind, series);
+    const outcomes = await this.#connection.push(numbered, kind, series, soFar);
     const rejected = outcomes.filter(isRejected);
     if (rejected.length > 0) {
       await this.#connection.giveUp(rejected.map(({ id }) => id));

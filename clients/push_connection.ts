@@ -62,9 +62,10 @@ export class PushConnection {
     records: readonly MessageInit<Record>[],
     kind?: PushKind,
     series?: number,
+    outcomes?: RecordOutcome[],
   ): Promise<readonly RecordOutcome[]> {
     this.#parts.signal.throwIfAborted();
-    return this.#sent(this.#parts.ledger.add(records, kind, series));
+    return this.#sent(this.#parts.ledger.add(records, kind, series, outcomes));
   }
 
   giveUp(ids: readonly MessageInit<RecordId>[]): Promise<void> {

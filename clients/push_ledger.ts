@@ -148,11 +148,12 @@ export class PushLedger {
     return this.#pushCount++;
   }
 
-  /** Adds records. Resolves with their results, in order. */
+  /** Adds records. Resolves with `outcomes`, which gets the result of each record when that comes. */
   add(
     records: readonly MessageInit<Record>[],
     kind: PushKind = "numbered",
     series?: number,
+    outcomes: RecordOutcome[] = new Array(records.length),
   ): Promise<readonly RecordOutcome[]> {
     if (records.length === 0) return Promise.resolve([]);
     const { promise, resolve, reject } = Promise.withResolvers<
@@ -164,7 +165,7 @@ export class PushLedger {
       records,
       kind,
       series,
-      outcomes: new Array<RecordOutcome>(records.length),
+      outcomes,
       states: records.map(() => State.Unsent),
       from: 0,
       left: records.length,

@@ -32,6 +32,8 @@ export interface PushedRecords {
   readonly series?: number | undefined;
   /** Called if the caller leaves after the stream has got the records. Defined only for fresh events with their own keys. */
   readonly onLeft?: (sent: Promise<Outcomes>) => void;
+  /** Defined with `onLeft`. It gets the outcome of each record when that comes. */
+  readonly soFar?: RecordOutcome[];
 }
 
 interface Caller {

@@ -3,7 +3,7 @@
  *
  * Example: the sink is down, and a push of "order-17" times out after the client has sent it. The next push of that
  * event sends nothing, and waits for the ack of the first. If that ack has come meanwhile, the push sends the event
- * under its first number. The router drops it, unless a reset, a restore or an edit has come between. Once a
+ * under its first number, also while other events of the first push are in flight. The router drops it, unless a reset, a restore or an edit has come between. Once a
  * caller has the ack, the next push is a new event.
  */
 import { systemClock } from "../lib/base/clock.ts";
@@ -28,6 +28,8 @@ type Waiter = PromiseWithResolvers<Outcomes>;
 interface OpenEvent {
   readonly waiters: Set<Waiter>;
   readonly place: number;
+  /** The outcomes that its push has so far. */
+  readonly soFar: readonly (RecordOutcome | undefined)[];
 }
 
 export class PushRetries {
@@ -62,9 +64,11 @@ export class PushRetries {
     options: PushOptions,
     series?: number,
   ): Promise<Outcomes> {
-    const onLeft = (sent: Promise<Outcomes>) => this.#follow(records, sent);
+    const soFar = new Array<RecordOutcome>(records.length);
+    const onLeft = (sent: Promise<Outcomes>) =>
+      this.#follow(records, sent, soFar);
     return this.#queue.add(
-      { records, areFresh: true, series, onLeft },
+      { records, areFresh: true, series, onLeft, soFar },
       options,
     );
   }
@@ -80,7 +84,7 @@ export class PushRetries {
     const waits: Promise<unknown>[] = [];
     const unsent: number[] = [];
     for (const [at, digest] of digests.entries()) {
-      const open = this.#open.get(digest);
+      const open = this.#inFlight(digest);
       if (open) {
         const waiter = waiters.get(open.waiters) ?? Promise.withResolvers();
         waiters.set(open.waiters, waiter);
@@ -120,32 +124,44 @@ export class PushRetries {
     throw failed.reason;
   }
 
+  /** An event that has had its ack is moved to the settled ones. */
+  #inFlight(digest: string): OpenEvent | undefined {
+    const open = this.#open.get(digest), outcome = open?.soFar[open.place];
+    if (outcome === undefined || isRejected(outcome)) return open;
+    this.#open.delete(digest);
+    this.#settled.add(digest, outcome.id.sequenceNumber);
+    return undefined;
+  }
+
   /** Waits for the outcomes in place of the caller that has left. */
   async #follow(
     events: readonly Event[],
     sent: Promise<Outcomes>,
+    soFar: OpenEvent["soFar"],
   ): Promise<void> {
     const hashes = events.map(hashOf);
     const digests = events.map(digestOf);
     const waiters = new Set<Waiter>();
     for (const hash of hashes) this.#hashes.add(hash);
     for (const [place, digest] of digests.entries()) {
-      this.#open.set(digest, { waiters, place });
+      this.#open.set(digest, { waiters, place, soFar });
     }
+    const isOwn = (digest: string): boolean =>
+      this.#open.get(digest)?.waiters === waiters;
     try {
       const outcomes = await sent;
-      this.#remember(hashes, digests, outcomes);
+      const own = outcomes.map((it, at) =>
+        isOwn(digests[at]!) ? it : undefined
+      );
+      this.#remember(hashes, digests, own);
       for (const { resolve } of waiters) resolve(outcomes);
     } catch (error) {
       for (const { reject } of waiters) reject(error);
     }
-    for (const digest of digests) {
-      const isOwn = this.#open.get(digest)?.waiters === waiters;
-      if (isOwn) this.#open.delete(digest);
-    }
+    for (const digest of digests.filter(isOwn)) this.#open.delete(digest);
   }
 
-  /** An event without an outcome is still open, or was never sent. */
+  /** An event without an outcome is still open, was never sent, or has gone to a retry. */
   #remember(
     hashes: readonly number[],
     digests: readonly string[],

@@ -257,12 +257,13 @@ export class SourceClient implements AsyncDisposable {
   }
 
   #send(
-    { records, areFresh, series, onLeft }: PushedRecords,
+    { records, areFresh, series, onLeft, soFar }: PushedRecords,
   ): Promise<readonly RecordOutcome[]> {
     if (!areFresh) return this.#connection.push(records, "numbered", series);
     if (!onLeft) return this.#fresh.push(records, "drawn", series);
     const isRetry = records.some(({ id }) => id!.sequenceNumber !== undefined);
-    return this.#fresh.push(records, isRetry ? "retried" : "keyed", series);
+    const kind = isRetry ? "retried" : "keyed";
+    return this.#fresh.push(records, kind, series, soFar);
   }
 
   /** Runs a call for which `drain` waits. */
