@@ -56,6 +56,8 @@ export interface ClusterAssignmentsParts {
   readonly onChange: () => void;
   /** Called when a backup was restored, and when the sidecar first hears of an earlier restore. */
   readonly onRestore: () => void;
+  /** Called when dead letters of the pipeline were discarded, and when the sidecar first hears of an earlier discard. */
+  readonly onDiscard: (pipelineId: string) => void;
   /** The status of the sidecar, as last checked. */
   readonly state: () => SidecarState;
   /**
@@ -79,6 +81,7 @@ export class ClusterAssignments {
   #requestId = newRequestId();
   #versions: { readonly [pipelineId: string]: bigint } = {};
   #restoredAt = 0n;
+  #discards: ReadonlyMap<string, string> = new Map();
   #draining = false;
   /** The data of the registration. All its attempts must send the same. */
   #sent: MessageInit<RegisterSidecarRequest> | undefined;
@@ -245,16 +248,21 @@ export class ClusterAssignments {
 
   /** One answer can change several readers of a source, and where that source belongs. */
   #take(
-    { directory, routerSources, restoredAt }: Pick<
+    { directory, routerSources, restoredAt, discards }: Pick<
       HeartbeatResponse,
-      "directory" | "routerSources" | "restoredAt"
+      "directory" | "routerSources" | "restoredAt" | "discards"
     >,
     assign: () => void,
   ): void {
-    const { assigned, onChange, onRestore } = this.#parts;
+    const { assigned, onChange, onRestore, onDiscard } = this.#parts;
     if (restoredAt > 0n && restoredAt !== this.#restoredAt) {
       this.#restoredAt = restoredAt;
       onRestore();
+    }
+    const known = this.#discards;
+    this.#discards = new Map(Object.entries(discards));
+    for (const [pipelineId, text] of this.#discards) {
+      if (text !== known.get(pipelineId)) onDiscard(pipelineId);
     }
     assigned.inOneStep(() => {
       assigned.routerSources = routerSources?.serviceNames ?? [];

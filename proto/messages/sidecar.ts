@@ -341,6 +341,11 @@ export interface RegisterSidecarResponse {
   routerSources?: RouterSources | undefined;
   /** Differs for each restore of a backup. 0: this router knows of none. */
   restoredAt: bigint;
+  /**
+   * By pipeline_id, a text that differs after each discard of its dead letters.
+   * Absent: none so far.
+   */
+  discards: { [key: string]: string };
 }
 
 /** Health of a local service. */
@@ -423,6 +428,11 @@ export interface HeartbeatResponse {
   routerSources?: RouterSources | undefined;
   /** Differs for each restore of a backup. 0: this router knows of none. */
   restoredAt: bigint;
+  /**
+   * By pipeline_id, a text that differs after each discard of its dead letters.
+   * Absent: none so far.
+   */
+  discards: { [key: string]: string };
 }
 
 /**

@@ -852,6 +852,24 @@ export const recordMutants: readonly Mutant[] = [{
     to: "      void onRestore;",
   }],
 }, {
+  name: "resends: a sidecar drops a resend after a discard",
+  job: "integration/producers/resends",
+  filter: "none after its replay",
+  edits: [{
+    file: "lib/sidecar/cluster_assignments.ts",
+    from: "onDiscard(pipelineId);",
+    to: "void onDiscard;",
+  }],
+}, {
+  name: "resends: a client joins a settled event to its push in flight",
+  job: "integration/producers/resends",
+  filter: "a push in flight",
+  edits: [{
+    file: "clients/push_retries.ts",
+    from: "this.#inFlight(digest);",
+    to: "this.#open.get(digest);",
+  }],
+}, {
   name: "resets: a restore has no number",
   job: "lib/router/note_restores",
   edits: [{

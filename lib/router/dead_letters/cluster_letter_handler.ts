@@ -38,6 +38,7 @@ import {
   type ServedMethods,
 } from "../../core/dead_letters/dead_letter_handler.ts";
 import { audit, authorOf } from "../handlers/audit.ts";
+import { noteDiscard } from "./discard_notes.ts";
 import { keepingBuffers } from "./keeping_buffers.ts";
 import type { LetterMover, LetterMoverParts } from "./letter_mover.ts";
 import { ReplayCounts, type Result } from "./replay_job.ts";
@@ -252,9 +253,12 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
     if ("peer" in context) {
       audit(context, "letters discard", { discarded, ...selectionOf(request) });
     }
+    const { replicated } = this.#parts;
+    const pipelineIds = counts.map(({ pipelineId = "" }) => pipelineId);
+    for (const id of new Set(pipelineIds)) await noteDiscard(replicated, id);
     const buffers = keepingBuffers(
-      this.#parts.replicated.state,
-      counts.map(({ pipelineId = "" }) => pipelineId),
+      replicated.state,
+      pipelineIds,
       systemClock.nowMs(),
     );
     return { discarded: result.discarded, buffers };

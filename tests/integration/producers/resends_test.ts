@@ -272,3 +272,110 @@ Deno.test("the filtered events of a call are delivered, if the call fails after 
   await pushed;
   assertEquals(shop.book.got.toSorted(), [1, 2]);
 });
+
+Deno.test("a client delivers the filtered events of a push in flight, after the filter is mended", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  const apply = (condition: string) =>
+    router.apply(JSON.stringify({
+      id: "shop",
+      enabled: true,
+      stages: [
+        { id: "in", source: "numbers" },
+        { id: "book", sink: { url: shop.book.url } },
+      ],
+      edges: [{
+        from_stage: "in",
+        to_stage: "book",
+        condition: { expression: condition },
+      }],
+    }));
+  await apply("record.json.n == 2");
+  const hold = Promise.withResolvers<void>();
+  shop.book.beforeAnswer = () => hold.promise;
+  const event = (n: number) => ({
+    id: { idempotencyKey: `${n}` },
+    json: { n },
+  });
+  await using source = await SourceClient.connect(router.url, "numbers");
+  const leaving = new AbortController();
+  const left = assertRejects(() =>
+    source.push([event(1), event(2)], { signal: leaving.signal })
+  );
+  await shop.book.gets(2);
+  // The acks of one stream keep their order, so the client then has the one of event 1.
+  await source.push(event(3));
+  leaving.abort();
+  await left;
+  await apply("true");
+  const pushed = source.push([event(1), event(2)]);
+  hold.resolve();
+  await pushed;
+  await source.push(event(4));
+  assertEquals(shop.book.got, [2, 1, 4]);
+});
+
+Deno.test("a sidecar delivers a resend after its dead letter is discarded, and none after its replay", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await using sidecar = new Sidecar({
+    sidecarId: "pod",
+    routers: router.url,
+    grpcAddr: "127.0.0.1:0",
+    services: [
+      { name: "numbers", type: "source" },
+      { name: "signs", type: "source" },
+      { name: "mail", type: "sink", url: shop.mail.url },
+      { name: "book", type: "sink", url: shop.book.url },
+    ],
+  });
+  const retry = { max_attempts: 1 };
+  await router.apply(JSON.stringify({
+    id: "shop",
+    enabled: true,
+    stages: [
+      { id: "in", source: "numbers" },
+      { id: "mail", sink: "mail" },
+      { id: "book", sink: "book", on_error: "dead_letter", retry },
+    ],
+    edges: ["in -> mail", "in -> book"],
+  }));
+  const { grpc } = await sidecar.start();
+  await using caller = await eventCaller(`http://${grpc}`);
+  const send = (n: number, ms = 60_000) =>
+    caller.push({ text: `{"n":${n}}`, idempotencyKey: `${n}` }, ms);
+  const deadLetterWithoutAck = async (n: number) => {
+    const hold = Promise.withResolvers<void>();
+    shop.mail.beforeAnswer = () => hold.promise;
+    shop.book.blockedBy = n;
+    const leave = () => assertRejects(() => send(n, 200));
+    await until(async () => await leave() && shop.mail.got.includes(n));
+    await leave();
+    hold.resolve();
+    await send(n + 1);
+    shop.book.blockedBy = undefined;
+  };
+  const letters = async (line: string) => {
+    const args = `letters ${line} --pipeline shop`.split(" ");
+    const { code, stderr } = await router.ctl(...args);
+    assertEquals(code, 0, stderr);
+  };
+  await deadLetterWithoutAck(1);
+  await letters("replay");
+  await send(1);
+  assertEquals([shop.mail.got, shop.book.got], [[1, 2], [2, 1]]);
+
+  await deadLetterWithoutAck(3);
+  await letters("discard --yes");
+  // The sidecar takes this record only when it has heard of the discard.
+  await router.apply(JSON.stringify({
+    id: "signs",
+    enabled: true,
+    stages: [{ id: "in", source: "signs" }, { id: "mail", sink: "mail" }],
+    edges: ["in -> mail"],
+  }));
+  await using signs = await SourceClient.connect(`http://${grpc}`, "signs");
+  await signs.push({ json: { n: 9 } });
+  await send(3);
+  assertEquals(shop.book.got, [2, 1, 4, 3]);
+});

@@ -60,6 +60,7 @@ async function coordinated(
     }),
     onChange: () => {},
     onRestore: () => {},
+    onDiscard: () => {},
     state: () => ({}),
     replaced: () => {},
     heartbeatIntervalMs: 5,

@@ -21,6 +21,7 @@ import {
   type WatchAssignmentsRequest,
 } from "../../../../proto/messages/sidecar.ts";
 import type { Pipeline, Sidecar } from "../../../../proto/messages/state.ts";
+import { interleaved } from "../../../base/interleaved.ts";
 import { requiredString } from "../../../base/options.ts";
 import { durationOf, timestampOf } from "../../../base/wire_time.ts";
 import type { LeaseKeeper } from "../../../core/cluster/consensus/lease_keeper.ts";
@@ -39,6 +40,11 @@ import {
 import type { CallContext } from "../../../core/net/rpc/handler.ts";
 import { configForPods } from "../../../pipelines/plan/pod_stages.ts";
 import { configOf } from "../../../pipelines/plan/stored_plan.ts";
+import {
+  discardKey,
+  discardsOf,
+  discardTopic,
+} from "../../dead_letters/discard_notes.ts";
 import { directoryFor } from "../../replicas/pod_directory.ts";
 import { isReplaced } from "../is_replaced.ts";
 import { nameFrom, requestIdOf } from "../request_id.ts";
@@ -116,6 +122,7 @@ export class SidecarHandler {
       ),
       leaseTtl: durationOf(leaseTtlMs),
       restoredAt: BigInt(this.#replicated.state.restoredAt),
+      discards: discardsOf(this.#replicated.state, held),
       registeredAt: isEntered ? timestampOf(entered.registeredAtMs) : undefined,
     };
   }
@@ -165,6 +172,7 @@ export class SidecarHandler {
         commands,
         versions,
         restoredAt: BigInt(state.restoredAt),
+        discards: discardsOf(state, held),
         ...rest,
         ...directory && { directory },
       };
@@ -197,13 +205,29 @@ export class SidecarHandler {
         assignment: this.#whole(assignment, reach),
       };
     }
-    const changes = metadata.watch(
-      index,
-      signal,
-      ({ kind }) => kind === "assignmentChanged" || registrationId !== "",
-      { of: sidecarIdOf, key: sidecarId },
-    );
+    const changes = interleaved(signal, (signal) => [
+      metadata.watch(
+        index,
+        signal,
+        ({ kind }) => kind === "assignmentChanged" || registrationId !== "",
+        { of: sidecarIdOf, key: sidecarId },
+      ),
+      metadata.watch(index, signal, undefined, discardTopic),
+    ]);
     for await (const { event } of changes) {
+      if (event.kind === "checkpointSaved") {
+        // The heartbeat that follows this event brings the discard.
+        const { assignment } =
+          podStagesOf(state.assignments.of(sidecarId), reach)
+            .held.find((it) =>
+              discardKey(it.assignment.pipelineId) === event.serviceId
+            ) ?? {};
+        if (assignment === undefined) continue;
+        yield {
+          eventType: EventType.Updated,
+          assignment: this.#whole(assignment, reach),
+        };
+      }
       if (event.kind === "sidecarChanged") {
         const held = event.change === "removed" ? undefined : event.sidecar;
         requireHeld(held, sidecarId, registrationId);

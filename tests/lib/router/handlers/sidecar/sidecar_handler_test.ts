@@ -5,6 +5,7 @@ import {
   leaseRenewalsWaitMs,
   leaseSweepMs,
 } from "../../../../../lib/core/cluster/limits.ts";
+import { noteDiscard } from "../../../../../lib/router/dead_letters/discard_notes.ts";
 import type { MessageInit } from "../../../../../proto/codec.ts";
 import {
   EventType,
@@ -256,6 +257,11 @@ Deno.test("watchPipelineAssignments() returns the current assignments, and then 
     [await told(), await told(), await told()],
     ["Assigned more", "Updated more", "Revoked orders"],
   );
+  // The sidecar no longer has "orders", so it hears only of the second discard.
+  for (const id of ["orders", "more"]) await noteDiscard(leader.replicated, id);
+  assertEquals(await told(), "Updated more");
+  const { discards } = await beat(leader, { sidecarId: "s" });
+  assertEquals(Object.keys(discards), ["more"]);
   leaving.abort();
   await events.return?.();
 });
