@@ -32,11 +32,11 @@ export function pipelinesPort(
     PipelineParts,
 ): PipelinesPort {
   let { restoredAt } = state;
-  /** A router that catches up by a snapshot can learn of a restore only from its checkpoint. */
-  const followRestore = (): void => {
-    if (state.restoredAt === restoredAt) return;
+  const positionsChanged = (): void => {
+    if (state.restoredAt !== restoredAt) pulls.restored();
     restoredAt = state.restoredAt;
-    pulls.restored();
+    for (const source of hosted.sources()) source.forgetRetries();
+    flow.positionsChanged();
   };
   return {
     setPipeline: (pipeline) => {
@@ -70,14 +70,11 @@ export function pipelinesPort(
       pulls.servicesChanged();
     },
     positionChanged: (...partition) => flow.positionChanged(...partition),
-    positionsChanged: () => {
-      followRestore();
-      for (const source of hosted.sources()) source.forgetRetries();
-      flow.positionsChanged();
-    },
+    positionsChanged,
     skipRefused: (...partition) => flow.skipRefused(...partition),
     checkpointSaved: (serviceId) => {
-      followRestore();
+      // A router that catches up by a snapshot can learn of a restore only from its checkpoint.
+      if (state.restoredAt !== restoredAt) positionsChanged();
       noteReportArrival(state, serviceId);
       pulls.checkpointSaved(serviceId);
       const sourceId = rewoundSource(serviceId);

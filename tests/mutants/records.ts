@@ -870,6 +870,22 @@ export const recordMutants: readonly Mutant[] = [{
     to: "this.#open.get(digest);",
   }],
 }, {
+  name: "restore: the resends of a source service count as duplicates",
+  job: "integration/backup/waiting_cluster",
+  edits: [{
+    file: "lib/router/start/offset_port.ts",
+    from: "partition < freshPartitionMin ? state.restoredAt : 0;",
+    to: "0;",
+  }],
+}, {
+  name: "restore: waiting records raise a restored offset",
+  job: "integration/backup/waiting_cluster",
+  edits: [{
+    file: "lib/router/start/offset_port.ts",
+    from: "epoch > lowest ? [position] : [];",
+    to: "[position];",
+  }],
+}, {
   name: "resets: a restore has no number",
   job: "lib/router/note_restores",
   edits: [{
@@ -906,11 +922,11 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name:
     "resets: a buffer drops the resend of a record that waited through a restore",
-  job: "integration/buffer/stuck_restore",
+  job: "lib/core/flow/calls/write_mark",
   edits: [{
-    file: "lib/router/start/offset_port.ts",
-    from: "    restoredAt: () => state.restoredAt,\n",
-    to: "",
+    file: "lib/core/flow/calls/write_mark.ts",
+    from: "tracker.batchOf(slot).restoredAt !== restoredAt",
+    to: "false",
   }],
 }, {
   name: "resets: a snapshot lacks a restore that is only in the log",
