@@ -25,7 +25,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/core/flow/neighbours",
   filter: "stay within",
   edits: [{
-    file: "lib/core/flow/stages/stage_run.ts",
+    file: "lib/core/flow/stages/queue_room.ts",
     from: "if (!this.lacksOutputRoom) return true;",
     to: "if (account) return true;",
   }],
@@ -34,8 +34,8 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/core/flow/neighbours",
   filter: "begin together",
   edits: [{
-    file: "lib/core/flow/stages/stage_run.ts",
-    from: "? this.outputs.recordsMax(account, this.#working.length)",
+    file: "lib/core/flow/stages/queue_room.ts",
+    from: "? this.#stage.outputs.recordsMax(account, this.#working.length)",
     to: "? Infinity",
   }],
 }, {
@@ -134,8 +134,8 @@ export const neighbourMutants: readonly Mutant[] = [{
   job: "lib/core/flow/neighbours",
   filter: "an hour",
   edits: [{
-    file: "lib/core/flow/stages/stage_run.ts",
-    from: " || target.unfinished > 1",
+    file: "lib/core/flow/stages/queue_room.ts",
+    from: " || target.#stage.unfinished > 1",
     to: "",
   }],
 }, {

@@ -110,7 +110,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   filter: "leave room",
   edits: [{
-    file: "lib/core/flow/stages/stage_run.ts",
+    file: "lib/core/flow/stages/queue_room.ts",
     from: "this.#roomBehind / 2",
     to: "this.#roomBehind",
   }],

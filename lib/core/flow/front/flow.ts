@@ -496,7 +496,9 @@ export class Flow implements AsyncDisposable {
       const { usedRuns } = this;
       endCrossedWaits(usedRuns, this.#context.tracker);
       for (const { stages } of usedRuns) {
-        for (const stage of stages) if (stage.lacksOutputRoom) stage.wake();
+        for (const stage of stages) {
+          if (stage.room.lacksOutputRoom) stage.wake();
+        }
       }
       this.#flushAcks();
       for (const session of this.#sessions) session.update();

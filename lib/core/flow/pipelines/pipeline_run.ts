@@ -67,7 +67,7 @@ export class PipelineRun implements PipelineScope {
     this.stages = pipeline.stages.map((stage, at) =>
       new StageRun(this, stage, known[at]!)
     );
-    for (const stage of this.stages) stage.connect(this.stages);
+    for (const stage of this.stages) stage.room.connect(this.stages);
   }
 
   /** Goes on as `pipeline`, which differs only in its failure policies. */

@@ -212,7 +212,7 @@ export class BatchRun {
   }
 
   get #mayContinue(): boolean {
-    return this.#stage.mayContinue(nextAccount(this.#calling));
+    return this.#stage.room.mayContinue(nextAccount(this.#calling));
   }
 
   /** Makes a call, or changes the plan. Returns the time to wait if it can do neither. */

@@ -166,7 +166,9 @@ export class Dispatcher {
     const stage = this.#stage, { queue, account } = lane;
     const { records, share } = this.#offerOf(lane);
     // A choice without a call would move the turn of the replicas on.
-    if (stage.takeable(Math.min(records, this.#lacking || 1), account) === 0) {
+    if (
+      stage.room.takeable(Math.min(records, this.#lacking || 1), account) === 0
+    ) {
       return false;
     }
     const allowed = this.#allowedByRate(nowMs);
@@ -182,7 +184,10 @@ export class Dispatcher {
       if (waitMs !== undefined) return this.#keep(lane, waitMs);
     }
     const size = chosen ? this.#sizeFor(chosen.records, share) : records;
-    const count = stage.takeable(Math.min(size, records, allowed), account);
+    const count = stage.room.takeable(
+      Math.min(size, records, allowed),
+      account,
+    );
     this.#lacking = count === 0 ? size : 0;
     if (count === 0) return false;
     if (chosen && this.#isFarBehind(lane, chosen)) this.lanes.divide();
@@ -222,7 +227,7 @@ export class Dispatcher {
     const even = count / (calls - lane.working);
     const fitting = isGiven
       ? Infinity
-      : this.#stage.windowRecords / (calls + 1);
+      : this.#stage.room.windowRecords / (calls + 1);
     return {
       records: Math.ceil(Math.min(records, even, fitting)),
       share: Math.ceil(count / (2 * calls)),

@@ -31,7 +31,7 @@ export function feedOf(
     isRated: stage.rate !== undefined,
     goesOn: () =>
       !stage.run.isPaused && !stage.isHeld && !isLate() &&
-      !isEdited() && stage.mayContinue(account) &&
+      !isEdited() && stage.room.mayContinue(account) &&
       !fences.some(({ isClosed }) => isClosed),
     takeMore: () => {
       const { count } = batch;
@@ -47,7 +47,7 @@ export function feedOf(
 function mayGrow({ stage, batch }: CallingBatch): boolean {
   if (stage.run.endsSoon) return false;
   const { parallelism } = stage.settings;
-  if (batch.count * parallelism >= stage.windowRecords) return false;
+  if (batch.count * parallelism >= stage.room.windowRecords) return false;
   let bytes = 0;
   let openBytes = 0;
   for (let at = 0; at < batch.count; at++) {

@@ -80,7 +80,7 @@ export class Lane implements BatchLane {
     return this.open < windowBatchesMax &&
       this.#heldBytes < options.queueBytesMax &&
       (this.#heldBytes === 0 || budget.outputRoom(this.account) > 0) &&
-      this.#records < this.#stage.windowRecords;
+      this.#records < this.#stage.room.windowRecords;
   }
 
   isAhead(run: BatchRun): boolean {
@@ -98,7 +98,7 @@ export class Lane implements BatchLane {
 
   extend(run: BatchRun): boolean {
     const { count } = this.queue;
-    const more = count > 0 ? this.#stage.takeable(count, this.account) : 0;
+    const more = count > 0 ? this.#stage.room.takeable(count, this.account) : 0;
     if (more > 0) this.#take(run, more);
     return more > 0;
   }
@@ -124,7 +124,7 @@ export class Lane implements BatchLane {
       this.#records -= count;
       run.clear();
       this.#spare = run;
-      this.#stage.finished(count);
+      this.#stage.room.finished(count);
     }
     this.#isForwarding = false;
     invariant(this.working <= this.open, "each working batch is in the window");
@@ -140,7 +140,7 @@ export class Lane implements BatchLane {
     this.#window.push({ run, end: batch.count });
     this.#records += batch.count - from;
     run.plan(from);
-    this.#stage.taken(batch.count - from);
+    this.#stage.room.taken(batch.count - from);
     watchTaken(this.#stage, batch, from);
   }
 }

@@ -86,7 +86,7 @@ function countFor(
 ): number {
   const { stage, service: { bytesMax, partitions }, batch, calls } = calling;
   const { positions } = calls.next, { rate, isCached } = stage;
-  const fitting = stage.callRecordsMax(nextAccount(calling));
+  const fitting = stage.room.callRecordsMax(nextAccount(calling));
   let count = Math.min(positions.length, recordsMax, fitting);
   const sentMax = Math.min(records, rate?.allowed(nowMs) ?? Infinity);
   // Records with a cached answer are not sent, so they are free.

@@ -1,14 +1,8 @@
-/**
- * Runs one stage of a pipeline, with its lanes, its service and its dead letters. A stage takes records from its
- * queue only if the stages behind it have room. So queues stay within their limits, except for the outputs of split
- * records and the bytes of the answers that have waited in a lane.
- */
+/** Runs one stage of a pipeline, with its lanes, its service and its dead letters. */
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
-import type { SourceAccount } from "../acks/budget.ts";
 import type { Giver } from "../acks/receipts.ts";
 import { haveSamePolicies } from "../../topology/failure_policies.ts";
-import { targetsOf } from "../../topology/route.ts";
 import type { CompiledStage } from "../../topology/types.ts";
 import type { StageCounters } from "../counters.ts";
 import { noteLeft } from "./batch_outcomes.ts";
@@ -23,6 +17,7 @@ import type { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { sharesKeyless } from "./lane_rules.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
+import { QueueRoom } from "./queue_room.ts";
 import { StageOutputs } from "./stage_outputs.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 import { type Workers, workersOf } from "./stage_workers.ts";
@@ -42,25 +37,11 @@ export class StageRun implements LaneStage {
   readonly isCached: Workers["isCached"];
   /** True while the stage must begin no new batch. Call `wake` after clearing it. */
   isHeld = false;
-  /** True if the source of its next records had no room for outputs. Other sources can free that room. */
-  lacksOutputRoom = false;
+  readonly room: QueueRoom;
   /** Defined for a dedupe stage, which has no lanes. */
   readonly dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
   readonly #dispatcher: Workers["dispatcher"];
-  #targets: readonly StageRun[] = [];
-  /** Records that fit into the smallest queue of the targets. */
-  #roomBehind = Infinity;
-  /** The number of stages that reserve room here. */
-  #feeders = 0;
-  /** Stages that wait for room here. */
-  readonly #blocked: Set<StageRun> = new Set();
-  #waiting = 0;
-  /** Records that earlier stages work on and may send here. */
-  #expected = 0;
-  /** True if the queue was full when the stage took its latest batch. */
-  #wasFull = false;
-  #willCheckQueue = false;
 
   constructor(
     run: PipelineScope,
@@ -86,23 +67,7 @@ export class StageRun implements LaneStage {
     this.dedupe = dedupe;
     this.#service = service;
     this.#dispatcher = dispatcher;
-  }
-
-  /** Finds the next stages with a queue. A dedupe stage has none, so the stages behind it count. */
-  connect(stages: readonly StageRun[]): void {
-    const next = new Set(targetsOf(this.settings.routes));
-    for (const index of next) {
-      const stage = stages[index]!;
-      if (stage.dedupe === undefined) continue;
-      for (const target of targetsOf(stage.settings.routes)) next.add(target);
-    }
-    this.#targets = Array.from(next, (index) => stages[index]!)
-      .filter((stage) => stage.dedupe === undefined);
-    this.#roomBehind = Math.min(
-      ...this.#targets.map(({ settings }) => settings.queueRecords),
-    );
-    if (!this.#dispatcher) return;
-    for (const target of this.#targets) target.#feeders++;
+    this.room = new QueueRoom(this, dispatcher);
   }
 
   /** Takes settings that differ at most in their failure policies. Earlier failures do not count under new policies. */
@@ -115,12 +80,6 @@ export class StageRun implements LaneStage {
     this.#service?.policiesChanged();
   }
 
-  /** A window stays full during an outage, so it leaves half of a queue to the other stages that feed it. */
-  get windowRecords(): number {
-    const isAlone = this.#targets.every((target) => target.#feeders === 1);
-    return isAlone ? this.#roomBehind : this.#roomBehind / 2;
-  }
-
   get rate(): StageCounters["rate"] {
     return this.settings.kind === "relay" ? undefined : this.counters.rate;
   }
@@ -131,7 +90,9 @@ export class StageRun implements LaneStage {
       return this.run.heldAt(this.settings.index) + this.deadLetters.count;
     }
     // Relayed records are counted at their router, unless the stage has trouble.
-    if (this.settings.kind === "relay" && !this.trouble) return this.#waiting;
+    if (this.settings.kind === "relay" && !this.trouble) {
+      return this.room.waiting;
+    }
     return this.unfinished + this.deadLetters.count +
       (this.dedupe?.count ?? 0);
   }
@@ -208,13 +169,13 @@ export class StageRun implements LaneStage {
     return {
       ...loadOf(this.#working, queues, sharesKeyless(settings), nowMs),
       settings,
-      next: this.#targets.map((target) => target.settings.index),
+      next: this.room.next,
       callMs: counters.recentCallMs,
       callRecords: counters.recentCallRecords,
       silentMs: nowMs - counters.answeredMs,
       replicas: hasWork ? this.#service?.replicas : undefined,
-      isFull: hasWork && (this.#wasFull || this.#isFull),
-      lacksRoom: this.#targets.some((target) => target.#blocked.has(this)),
+      isFull: hasWork && this.room.isOrWasFull,
+      lacksRoom: this.room.lacksRoom,
       isTroubled: this.trouble !== undefined,
       isAtRate: this.rate?.isLimiting(nowMs) === true,
       isPaced: this.#service?.isPaced === true,
@@ -225,42 +186,17 @@ export class StageRun implements LaneStage {
   /** Queues records. Each has a branch for this stage already. */
   add(buffer: RecordBuffer, records: Records): void {
     if (this.dedupe) return this.dedupe.add(buffer, records);
-    this.#waiting += buffer.countOf(records);
+    this.room.waiting += buffer.countOf(records);
     this.#dispatcher!.add(buffer, records);
   }
 
   putBack(buffer: RecordBuffer, indexes: Uint32Array): void {
-    this.#waiting += indexes.length;
+    this.room.waiting += indexes.length;
     this.#dispatcher!.lanes.putBack(
       buffer,
       indexes,
       this.run.context.ports.clock.monotonicMs(),
     );
-  }
-
-  takeable(count: number, account: SourceAccount): number {
-    if (!this.#mayMakeMore(account)) return 0;
-    return this.#fitting(Math.min(count, this.callRecordsMax(account)));
-  }
-
-  callRecordsMax(account: SourceAccount): number {
-    return this.makesOutputs
-      ? this.outputs.recordsMax(account, this.#working.length)
-      : Infinity;
-  }
-
-  /** Checks only bytes. There is room for all records of the batch, but their outputs may be large. */
-  mayContinue(account: SourceAccount): boolean {
-    const full = this.#targets.find((target) => !target.#hasByteRoom);
-    if (full !== undefined) this.#waitFor(full);
-    return full === undefined && this.#mayMakeMore(account);
-  }
-
-  taken(count: number): void {
-    this.#wasFull = this.#isFull;
-    this.#waiting -= count;
-    for (const target of this.#targets) target.#expected += count;
-    this.#unblock();
   }
 
   /** Settles the records in these slots, except those in a running call. */
@@ -278,21 +214,10 @@ export class StageRun implements LaneStage {
     }
   }
 
-  finished(count: number): void {
-    this.#checkQueueSoon();
-    const isAwaited = this.#blocked.size > 0 &&
-      this.#blocked.values().some((stage) => stage.lacksOutputRoom);
-    if (isAwaited) this.#unblock();
-    for (const target of this.#targets) {
-      target.#expected -= count;
-      target.#unblock();
-    }
-  }
-
   get unfinished(): number {
     return this.#working.reduce(
       (sum, run) => sum + run.unfinished,
-      this.#waiting,
+      this.room.waiting,
     );
   }
 
@@ -391,7 +316,7 @@ export class StageRun implements LaneStage {
     }
     for (const { batch } of this.#runs) batch.takeUnfinished(each);
     this.deadLetters.takeUnfinished(each);
-    this.#waiting = 0;
+    this.room.waiting = 0;
   }
 
   /** Stops at once. The records get no outcome. */
@@ -420,89 +345,10 @@ export class StageRun implements LaneStage {
         this.#lanes.flatMap(({ queue }) => queue.takeOut(slots)),
     );
     noteLeft(this, queued);
-    this.#waiting -= queued.length;
+    this.room.waiting -= queued.length;
     this.run.settle(queued);
-    this.#unblock();
+    this.room.unblock();
     for (const run of [...this.#working]) run.skip(slots);
     this.wake();
-  }
-
-  /** How many of these records have room in the queues behind. */
-  #fitting(count: number): number {
-    if (this.isHeld || this.deadLetters.blocks) return 0;
-    // The stage waits for room for a full batch, as small batches cost more calls.
-    const takeable = Math.min(
-      count,
-      this.settings.batch.recordsMax,
-      this.#roomBehind,
-    );
-    const full = this.#targets.find((target) => !target.#hasRoom(takeable));
-    if (full !== undefined) this.#waitFor(full);
-    return full === undefined ? takeable : 0;
-  }
-
-  /**
-   * Without room for outputs, the stage goes on only if the next stages have finished their records. So a source never
-   * waits for itself. One record may be left there, so that a blocked record holds up no other lane.
-   */
-  #mayMakeMore(account: SourceAccount): boolean {
-    this.lacksOutputRoom = this.run.context.budget.outputRoom(account) <= 0;
-    if (!this.lacksOutputRoom) return true;
-    const busy = this.#targets.find((target) =>
-      target.#waiting > 0 || target.unfinished > 1
-    );
-    if (busy !== undefined) this.#waitFor(busy);
-    return busy === undefined;
-  }
-
-  #waitFor(target: StageRun): void {
-    target.#blocked.add(this);
-    target.#checkQueueSoon();
-  }
-
-  #hasRoom(records: number): boolean {
-    return this.#waiting + this.#expected + records <=
-        this.settings.queueRecords && this.#hasByteRoom;
-  }
-
-  /** An earlier stage can also lack room because of its own open calls. */
-  get #isFull(): boolean {
-    return this.#blocked.size > 0 &&
-      (this.#waiting > this.#expected || !this.#hasByteRoom);
-  }
-
-  get #hasByteRoom(): boolean {
-    let bytes = 0;
-    for (const { queue } of this.#lanes) bytes += queue.bytes;
-    return bytes < this.run.context.options.queueBytesMax;
-  }
-
-  /** A queue can be too full for the batch of an earlier stage before any of its own batches is full. */
-  #checkQueueSoon(): void {
-    if (this.settings.batch.lingerMs === 0) return;
-    if (this.#willCheckQueue || this.#blocked.size === 0) return;
-    this.#willCheckQueue = true;
-    const { context } = this.run;
-    context.ports.scheduler.soon(() => {
-      this.#willCheckQueue = false;
-      if (!this.#onlyLingerBlocks) return;
-      this.endLinger();
-      context.flushAcks();
-    });
-  }
-
-  get #onlyLingerBlocks(): boolean {
-    return this.#waiting > 0 && !this.hasDue(everySlot) &&
-      this.#lanes.every(({ working }) => working === 0) &&
-      [...this.#blocked].some((stage) =>
-        !stage.#working.some(({ busy }) => busy)
-      );
-  }
-
-  #unblock(): void {
-    if (this.#blocked.size === 0) return;
-    const blocked = [...this.#blocked];
-    this.#blocked.clear();
-    for (const stage of blocked) stage.wake();
   }
 }
