@@ -119,7 +119,7 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "lib/core/flow/drawn_graphs",
   edits: [{
     file: "lib/core/flow/stages/batch_outcomes.ts",
-    from: "run.context.tracker.confirm(giver, batch, done);",
+    from: "run.context.tracker.receiptWriter.confirm(giver, batch, done);",
     to: "",
   }],
 }, {

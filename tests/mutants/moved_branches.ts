@@ -55,7 +55,7 @@ export const movedBranchMutants: readonly Mutant[] = [
   inEdit(
     "a dead letter is tried again",
     "flow/stages/dead_letter_queue",
-    "context.tracker.note(giver, [slot], mark);",
+    "context.tracker.receiptWriter.note(giver, [slot], mark);",
     "",
   ),
   inEdit(

@@ -15,27 +15,20 @@ import {
   type InboundBatch,
   Outcome,
 } from "./inbound_batch.ts";
+import { OpenBatches } from "./open_batches.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
-import { type Giver, markOf, Receipts, type WriteReceipt } from "./receipts.ts";
+import { ReceiptWriter } from "./receipt_writer.ts";
+import { Receipts } from "./receipts.ts";
 import { SettledElsewhere } from "./settled_elsewhere.ts";
 import type { Branch } from "../dues/dues.ts";
 import { Rejection } from "./rejection.ts";
 import { WatchedRecords, type Watcher } from "./watched_records.ts";
-import type { RecordBuffer } from "../record_buffer.ts";
-import type { IdTest } from "../traces/sighting.ts";
 
 /** The batch and place in which a record arrived. */
 export interface Origin {
   readonly batch: InboundBatch;
   readonly place: number;
   readonly window: PartitionWindow | undefined;
-}
-
-/** The records of a sink's call, by position. */
-interface WrittenBatch {
-  readonly slots: Uint32Array;
-  readonly indexes: Uint32Array;
-  buffer(position: number): RecordBuffer;
 }
 
 /** The marks of a record. A marked record takes the slow path when it ends. */
@@ -52,11 +45,11 @@ export class AckTracker implements EntryOwner {
   readonly raised: PartitionWindow[] = [];
   /** Number of records that were settled. */
   settled = 0;
-  /** Number of open batches that a repair, a reset or a new read has brought back. */
-  returned = 0;
   readonly elsewhere: SettledElsewhere = new SettledElsewhere(this);
   readonly watched: WatchedRecords = new WatchedRecords();
   readonly receipts: Receipts = new Receipts();
+  readonly receiptWriter: ReceiptWriter = new ReceiptWriter(this);
+  readonly batches: OpenBatches = new OpenBatches(this.receipts);
   readonly #budget: Budget;
   #branches: Uint32Array = new Uint32Array(slotsAtFirst);
   #batchOf: Uint32Array = new Uint32Array(slotsAtFirst);
@@ -69,12 +62,7 @@ export class AckTracker implements EntryOwner {
   /** Free slots, up to `#freeCount`. The last one is used next. */
   #free: Uint32Array = new Uint32Array(slotsAtFirst);
   #freeCount = 0;
-  readonly #batches: (InboundBatch | undefined)[] = [];
-  readonly #freeNumbers: number[] = [];
-  #queued: InboundBatch[] = [];
-  #opened = 0;
-  /** Number of open batches that have a fence. */
-  #fenced = 0;
+  readonly #batches: OpenBatches["byNumber"] = this.batches.byNumber;
 
   constructor(budget: Budget) {
     this.#budget = budget;
@@ -88,31 +76,6 @@ export class AckTracker implements EntryOwner {
 
   get slotsEnd(): number {
     return this.#windowOf.length;
-  }
-
-  /** The `order` of the next batch. */
-  get nextOrder(): number {
-    return this.#opened;
-  }
-
-  /** The sources of the open batches. This checks every record in them. */
-  get sourceIds(): ReadonlySet<string> {
-    const ids = new Set<string>();
-    for (const batch of this.#batches.filter((it) => it !== undefined)) {
-      for (let place = 0; place < batch.count; place++) {
-        ids.add(batch.ids.sourceIds[place]!);
-      }
-    }
-    return ids;
-  }
-
-  /** Adds a new batch. */
-  register(batch: InboundBatch): void {
-    batch.number = this.#freeNumbers.pop() ?? this.#batches.length;
-    batch.order = this.#opened++;
-    this.#batches[batch.number] = batch;
-    if (batch.sender.fence) this.#fenced++;
-    if (batch.isReturned) this.returned++;
   }
 
   /** The slot that `take` or `join` uses next. */
@@ -167,23 +130,16 @@ export class AckTracker implements EntryOwner {
     return this.#batches[this.#batchOf[slot]!]!;
   }
 
+  placeOf(slot: number): number {
+    return this.#placeOf[slot]!;
+  }
+
   rewoundOf(slot: number): InboundBatch["rewound"] {
     return this.#batches[this.#batchOf[slot]!]!.rewound;
   }
 
   senderOf(slot: number): BatchSender {
     return this.#batches[this.#batchOf[slot]!]!.sender;
-  }
-
-  /** The slots of the records that arrived with a certain id. This checks every record in flight. */
-  slotsOf(isIt: IdTest): ReadonlySet<number> {
-    const slots = new Set<number>();
-    for (let slot = 1; slot < this.#branches.length; slot++) {
-      if (this.#branches[slot] === 0) continue;
-      const { batch, place } = this.originOf(slot);
-      if (isIt(batch.ids, place)) slots.add(slot);
-    }
-    return slots;
   }
 
   /** Adds a copy of the record in the slot `first`. */
@@ -215,7 +171,7 @@ export class AckTracker implements EntryOwner {
     reason: Rejection = Rejection.None,
   ): void {
     batch.answer(place, outcome, reason);
-    this.queueAcks(batch);
+    this.batches.queueAcks(batch);
   }
 
   addBranches(slot: number, branches: number): void {
@@ -230,45 +186,17 @@ export class AckTracker implements EntryOwner {
     return this.#branches[slot] === 1;
   }
 
-  /** Notes that a sink has confirmed the records in these positions. Call this before they are settled. */
-  confirm(giver: Giver, records: WrittenBatch, positions: Uint32Array): void {
-    const { slots, indexes } = records;
-    let write: WriteReceipt | undefined;
-    for (let n = 0, end = 1, last = -1; n < positions.length; n = end++) {
-      const slot = slots[positions[n]!]!, branches = this.#branches[slot]!;
-      while (
-        end - n < branches && end < positions.length &&
-        slots[positions[end]!] === slot
-      ) end++;
-      // A withdrawn record gets no ack, so only a receipt tells of its last branches.
-      if (end - n === branches && !(this.#marks[slot]! & removedMark)) continue;
-      if (this.#batchOf[slot] !== last) {
-        last = this.#batchOf[slot]!;
-        write = this.receipts.writerOf(this.#batches[last]!, giver);
-      }
-      for (let at = n; at < end; at++) {
-        const position = positions[at]!;
-        const mark = markOf(records.buffer(position), indexes[position]!);
-        write!(this.#placeOf[slot]!, mark);
-      }
-    }
+  branchesOf(slot: number): number {
+    return this.#branches[slot]!;
   }
 
-  /** Gives the records in these slots a receipt with this mark. */
-  note(giver: Giver, slots: Iterable<number>, mark: number): void {
-    let write: WriteReceipt | undefined, last = -1;
-    for (const slot of slots) {
-      if (this.#batchOf[slot] !== last) {
-        last = this.#batchOf[slot]!;
-        write = this.receipts.writerOf(this.#batches[last]!, giver);
-      }
-      write!(this.#placeOf[slot]!, mark);
-    }
+  isWithdrawn(slot: number): boolean {
+    return (this.#marks[slot]! & removedMark) !== 0;
   }
 
   /** Notes that a branch ends before its stage is done with it. Returns false unless the record is withdrawn. */
   leave(slot: number, branch: Branch): boolean {
-    const isWithdrawn = (this.#marks[slot]! & removedMark) !== 0;
+    const isWithdrawn = this.isWithdrawn(slot);
     if (isWithdrawn) this.batchOf(slot).leave(this.#placeOf[slot]!, branch);
     return isWithdrawn;
   }
@@ -312,7 +240,7 @@ export class AckTracker implements EntryOwner {
 
   /** The fences of the records in these positions of `slots`. */
   fencesOf(slots: Uint32Array, positions: Uint32Array): readonly Fence[] {
-    if (this.#fenced === 0) return noFences;
+    if (this.batches.fenced === 0) return noFences;
     const fences = new Set<Fence>();
     for (let n = 0, last = -1; n < positions.length; n++) {
       const number = this.#batchOf[slots[positions[n]!]!]!;
@@ -354,32 +282,10 @@ export class AckTracker implements EntryOwner {
     this.#entryOf[slot] = entry;
   }
 
-  /** Schedules a message to the sender of the batch, even if there are no acks. */
-  queueAcks(batch: InboundBatch): void {
-    if (batch.isQueued) return;
-    batch.isQueued = true;
-    this.#queued.push(batch);
-  }
-
   /** Sends all acks since the last call. */
   sendAcks(): void {
     this.watched.catchUp();
-    if (this.#queued.length === 0) return;
-    const queued = this.#queued;
-    this.#queued = [];
-    for (const batch of queued) {
-      // Sending acks can add new ones. These are sent by the next call.
-      batch.isQueued = false;
-      batch.sender.onAcked(batch);
-      batch.freshCount = 0;
-      if (batch.open > 0) continue;
-      this.#batches[batch.number] = undefined;
-      if (batch.sender.fence) this.#fenced--;
-      if (batch.isReturned) this.returned--;
-      this.#freeNumbers.push(batch.number);
-      this.receipts.forget(batch);
-      batch.close();
-    }
+    this.batches.sendAcks();
   }
 
   #allocate(
@@ -425,7 +331,7 @@ export class AckTracker implements EntryOwner {
     }
     this.settled += n - from;
     this.#budget.removeRecords(account, n - from);
-    if (n > from) this.queueAcks(batch);
+    if (n > from) this.batches.queueAcks(batch);
     return n;
   }
 
@@ -452,7 +358,7 @@ export class AckTracker implements EntryOwner {
       if (this.#marks[next] === retryMark) this.#endEntry(next, removed);
       const batch = this.#batches[this.#batchOf[next]!]!;
       batch.answer(this.#placeOf[next]!, outcome, reason);
-      this.queueAcks(batch);
+      this.batches.queueAcks(batch);
       if (window !== undefined) this.#budget.removeRecords(window.account, 1);
       const copy = this.#copyOf[next]!;
       this.#copyOf[next] = 0;

@@ -8,6 +8,7 @@ import {
   RecordState,
 } from "../../../../proto/messages/trace.ts";
 import { recordPlacesMax } from "../../limits.ts";
+import type { AckTracker } from "../acks/ack_tracker.ts";
 import { settledRecord } from "../acks/partition_window.ts";
 import { type IdTest, idTestOf, type RecordName } from "../traces/sighting.ts";
 import { progressName } from "./progress_name.ts";
@@ -39,12 +40,23 @@ export function placesOf(
   ].slice(0, recordPlacesMax);
 }
 
+/** The slots of the records that arrived with a certain id. This checks every record in flight. */
+function slotsOf(isIt: IdTest, tracker: AckTracker): ReadonlySet<number> {
+  const slots = new Set<number>();
+  for (let slot = 1; slot < tracker.slotsEnd; slot++) {
+    if (!tracker.isInFlight(slot)) continue;
+    const { batch, place } = tracker.originOf(slot);
+    if (isIt(batch.ids, place)) slots.add(slot);
+  }
+  return slots;
+}
+
 function inStages(
   isIt: IdTest,
   { context: { tracker, tracer }, pipelines }: SessionHost,
   epochMs: number,
 ): Places {
-  const slots = tracker.slotsOf(isIt);
+  const slots = slotsOf(isIt, tracker);
   if (slots.size === 0) return [];
   const stages = pipelines.presentIds.flatMap((id) => pipelines.runsOf(id))
     .filter(({ branches }) => branches > 0).flatMap(({ stages }) => stages);

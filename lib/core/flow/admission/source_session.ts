@@ -303,7 +303,7 @@ export class SourceSession implements BatchSender {
       const entries = pipelines.entriesFor(this.#source);
       this.#trail.taken(batch, pipelines.passagesOf, entries);
     }
-    context.tracker.register(batch);
+    context.tracker.batches.register(batch);
     if (this.fence) this.fence.records += batch.count;
     const slots = new Uint32Array(batch.count);
     this.#takesStale = this.#order?.isStale(batch.ids) === true ||
@@ -352,7 +352,7 @@ export class SourceSession implements BatchSender {
       // Copies of records in flight keep their batch too.
       batch.countBytes(this.#source.account, bytes);
     } else this.#series?.note(batch);
-    if (batch.count === 0) context.tracker.queueAcks(batch);
+    if (batch.count === 0) context.tracker.batches.queueAcks(batch);
     context.flushAcks();
     this.#takesStale = false;
   }

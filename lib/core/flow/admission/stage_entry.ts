@@ -75,10 +75,10 @@ export class StageEntry implements BatchSender {
     batch.checksums = entry.checksums;
     batch.passages = entry.passages;
     batch.pipelines = entry.pipelines;
-    tracker.register(batch);
+    tracker.batches.register(batch);
     this.#open.set(batch, entry);
     if (count === 0) {
-      tracker.queueAcks(batch);
+      tracker.batches.queueAcks(batch);
       return context.flushAcks();
     }
     const slots = new Uint32Array(count);

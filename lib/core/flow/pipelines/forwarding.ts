@@ -142,7 +142,11 @@ function noteKeptParts(
     for (const i of sent) isSent[i] = 1;
     const kept = all.filter((i) => buffer.isPart(i) && !isSent[i]);
     const slots = kept.map((i) => buffer.slots[i]!);
-    run.context.tracker.note(run.stages[index]!.giver, slots, Mark.Kept);
+    run.context.tracker.receiptWriter.note(
+      run.stages[index]!.giver,
+      slots,
+      Mark.Kept,
+    );
   }
 }
 

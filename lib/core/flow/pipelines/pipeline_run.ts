@@ -61,7 +61,7 @@ export class PipelineRun implements PipelineScope {
     this.pipeline = pipeline;
     this.isPaused = context.isHalted === true;
     this.hasLinger = pipeline.stages.some(({ batch }) => batch.lingerMs > 0);
-    this.firstOrder = context.tracker.nextOrder;
+    this.firstOrder = context.tracker.batches.nextOrder;
     this.#router = new Router(pipeline);
     const known = countersForVersion(counters, pipeline.stages);
     this.stages = pipeline.stages.map((stage, at) =>

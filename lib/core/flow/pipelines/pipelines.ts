@@ -309,7 +309,7 @@ export class Pipelines {
 
   /** For each replaced version, the ids of the pipelines that now read the sources of its records. */
   #readersBeside(): ReadonlyMap<PipelineRun, readonly string[]> {
-    const sourceIds = [...this.#context.tracker.sourceIds];
+    const sourceIds = [...this.#context.tracker.batches.sourceIds];
     const replaced = [...this.#versions.values()].flatMap((it) => it.replaced);
     return new Map(replaced.map((run) => [
       run,

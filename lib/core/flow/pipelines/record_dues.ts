@@ -34,7 +34,7 @@ export class RecordDues {
   /** False if no record has dues. */
   get mayExist(): boolean {
     const { tracker, replays } = this.#run.context;
-    return this.#moved.size + replays.size + tracker.returned > 0;
+    return this.#moved.size + replays.size + tracker.batches.returned > 0;
   }
 
   of(slot: number): Dues[] {

@@ -241,7 +241,7 @@ class Move {
         unroutedParts: course.partsOf(receipts, true),
       });
       for (const giver of course.owedGivers) {
-        tracker.note(giver, [slot], Mark.Owed);
+        tracker.receiptWriter.note(giver, [slot], Mark.Owed);
       }
     }
   }

@@ -63,7 +63,7 @@ export class BatchOutcomes {
       ? positions
       : batch.positionsWith(positions, RecordStatus.Done);
     const { run, giver } = this.#stage;
-    run.context.tracker.confirm(giver, batch, done);
+    run.context.tracker.receiptWriter.confirm(giver, batch, done);
     run.settle(batch.slotsOf(done));
   }
 
@@ -114,7 +114,11 @@ export class BatchOutcomes {
     context.counters[how] += positions.length;
     if (this.#hasParts) {
       const parts = positions.filter((it) => this.#isPart(it));
-      context.tracker.note(giver, this.#batch.slotsOf(parts), Mark.Kept);
+      context.tracker.receiptWriter.note(
+        giver,
+        this.#batch.slotsOf(parts),
+        Mark.Kept,
+      );
     }
     this.#settle(positions);
   }

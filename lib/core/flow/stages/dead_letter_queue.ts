@@ -230,7 +230,7 @@ export class DeadLetterQueue {
     >,
   ): void {
     const { run: { context }, counters } = this.#stage;
-    context.tracker.note(giver, [slot], mark);
+    context.tracker.receiptWriter.note(giver, [slot], mark);
     counters.deadLettered++;
     context.counters.deadLettered++;
     context.tracer?.deadLettered(slot, deadLetter);

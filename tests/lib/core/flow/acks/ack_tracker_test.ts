@@ -60,7 +60,7 @@ class Setup {
       },
       () => this.closed.push(batchId),
     );
-    this.tracker.register(batch);
+    this.tracker.batches.register(batch);
     return batch;
   }
 
