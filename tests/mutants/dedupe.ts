@@ -125,7 +125,7 @@ export const dedupeMutants: readonly Mutant[] = [
   ),
   inResets(
     "dedupe drops the resend of a record that was in flight at the reset",
-    "lib/core/flow/admission/source_session.ts",
+    "lib/core/flow/admission/batch_intake.ts",
     "    batch.takenAt = context.ports.keys?.lastNumber?.();\n",
     "",
     "that wait before the stage",

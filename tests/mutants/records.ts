@@ -306,7 +306,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/producers/producers",
   filter: "only the same record",
   edits: [{
-    file: "lib/core/flow/admission/source_session.ts",
+    file: "lib/core/flow/admission/batch_intake.ts",
     from: "isPushed && !replays",
     to: "false",
   }],

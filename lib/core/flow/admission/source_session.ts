@@ -2,10 +2,10 @@
  * One stream of a source. It accepts batches, and sends acks, credit and backpressure levels. The source gets one
  * message for all acks of a batch that are known at the same time.
  */
-import {
-  type BatchSender,
+import type {
+  BatchSender,
   InboundBatch,
-  type Repair,
+  Repair,
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel, SourceAccount } from "../acks/budget.ts";
 import type { PulledSource } from "./pulled_source.ts";
@@ -15,15 +15,13 @@ import type {
   RecordRange,
 } from "../../../../proto/messages/common.ts";
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
-import { setIngestionTime } from "../../../../proto/ingestion_time.ts";
 import { hasOldNumbers } from "../../records/batch_marks.ts";
 import { BlockView } from "../block_view.ts";
-import { admit } from "./admission.ts";
+import { BatchIntake } from "./batch_intake.ts";
 import { ResendOrder } from "./resend_order.ts";
 import type { Source } from "./sources.ts";
 import { stopping } from "../failure.ts";
 import { countOutcomes } from "./outcome_counts.ts";
-import { arrivalOf } from "./settlement_latency.ts";
 import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
 import { StreamCredit } from "./stream_credit.ts";
 import {
@@ -31,27 +29,12 @@ import {
   type WaitingBatch,
   WaitingBatches,
 } from "./waiting_batches.ts";
-import { leavesPartition } from "./partition_starts.ts";
 import { NextBatch } from "./next_batch.ts";
-import { RefusedSeries } from "./refused_series.ts";
+import { RefusalPause } from "./refusal_pause.ts";
 import type { SessionHost } from "./session_host.ts";
 import { SessionLink } from "./session_link.ts";
 import { awaitedAcksIn, SenderWindow } from "./sender_window.ts";
 import { type Lack, SessionWait } from "./session_wait.ts";
-
-/** First pause of a source after refused records. It doubles with each further refusal. */
-const refusedPauseMs = 50;
-const refusedPauseMsMax = 2_000;
-/**
- * Batches that may arrive during such a pause, as they were already sent. With more, the source is
- * not read until the pause ends.
- */
-const refusedBatchesMax = 40;
-/**
- * A push that a sidecar may have pulled counts as this much older. It is above `absenceSeenMs`, so the last records of a
- * pod's source do not look like a producer that has taken its place.
- */
-const passedPullMs = 10_000;
 
 /** Options of a source's stream. */
 export interface SourceOpening {
@@ -83,34 +66,24 @@ export class SourceSession implements BatchSender {
   readonly #listener: SourceListener;
   readonly #trail: PulledSource["trail"];
   readonly #pulledFrom: string | undefined;
-  readonly #hasSenders: boolean;
   readonly #credit: StreamCredit;
   readonly #batches: WaitingBatches;
   readonly #next: NextBatch;
   readonly #sender: SenderWindow;
   readonly #wait: SessionWait;
+  readonly #intake: BatchIntake;
+  readonly #pause: RefusalPause;
   /** The source of the latest batch. */
   #source: Source | undefined;
   #inFlight = 0;
-  /** True once the stream has pushed outside its fresh partition. */
-  #hasOffsets = false;
   #level: BackpressureLevel = 0;
   /** Defined if the source sends refused records again. */
   readonly #order: ResendOrder | undefined;
-  /** Defined if the source leaves refused records to its caller. */
-  readonly #series: RefusedSeries | undefined;
-  /** Number of consecutive batches with refused records. */
-  #refusals = 0;
-  #cancelPause: (() => void) | undefined;
-  /** Number of refused batches since the source was told to pause. */
-  #refusedInPause = 0;
   #waitsToRead = false;
   /** True once the claim of a batch is decided. Its partitions then belong to this producer. */
   hasPushed = false;
   /** True if the client did not answer a ping and has sent nothing since. */
   #isSilent = false;
-  /** True while the session refuses a batch that the source sent before it knew of an earlier refusal. */
-  #takesStale = false;
   /** True once the source gets no more answers. */
   closed = false;
 
@@ -122,7 +95,6 @@ export class SourceSession implements BatchSender {
     this.isUnary = isUnary;
     this.#needsCredit = !pulled && !isUnary;
     if (resends) this.#order = new ResendOrder();
-    else if (this.#needsCredit) this.#series = new RefusedSeries();
     this.#host = host;
     this.#listener = listener;
     this.#credit = new StreamCredit(host.context);
@@ -130,11 +102,19 @@ export class SourceSession implements BatchSender {
     this.#sender = new SenderWindow(pulled?.inFlightMax);
     this.#wait = new SessionWait(this, host.pipelines, host.context.tracker);
     this.#pulledFrom = pulled?.sourceId;
-    this.#hasSenders = !pulled || pulled.hasSenders === true;
     this.#next = new NextBatch(host.context.budget, pulled);
     this.fence = pulled?.fence;
     this.repair = pulled?.repair;
     this.#trail = pulled?.trail;
+    this.#pause = new RefusalPause(this, listener, host.context.ports);
+    this.#intake = new BatchIntake(this, {
+      host,
+      listener,
+      pulled,
+      order: this.#order,
+      next: this.#next,
+      wait: this.#wait,
+    });
     if (pulled) {
       this.#source = host.sources.get(pulled.sourceId, host.pipelineId);
     }
@@ -203,7 +183,7 @@ export class SourceSession implements BatchSender {
     const may = this.#hasRoom();
     this.#waitsToRead = !may;
     this.#credit.setRead(may, this.#source);
-    if (!may && !this.#ignoresPause) this.#host.sessionWaits(this);
+    if (!may && !this.#pause.isIgnored) this.#host.sessionWaits(this);
     if (!may) this.#wait.check();
     return may;
   }
@@ -285,78 +265,6 @@ export class SourceSession implements BatchSender {
     if (!answers) this.#isSilent = true;
   }
 
-  #take(waiting: WaitingBatch): void {
-    const { view, badTexts, bytes, credit, rivals, arrivedMs } = waiting;
-    const { context, sources, pipelines, pipelineId } = this.#host;
-    const nowMs = context.ports.clock.nowMs();
-    setIngestionTime(view, nowMs, badTexts);
-    const isPushed = this.#pulledFrom === undefined;
-    const { replays, freshPartition } = this.traits;
-    const batch = new InboundBatch(this, view, context);
-    batch.restoredAt = context.ports.offsets.restoredAt?.() ?? 0;
-    batch.takenAt = context.ports.keys?.lastNumber?.();
-    batch.hasSender = this.#hasSenders;
-    batch.rewound = this.#listener.rewound;
-    if (isPushed && !replays) batch.checksums = "computed";
-    this.#hasOffsets ||= isPushed && leavesPartition(view.ids, freshPartition);
-    if (this.#trail && this.#source) {
-      const entries = pipelines.entriesFor(this.#source);
-      this.#trail.taken(batch, pipelines.passagesOf, entries);
-    }
-    context.tracker.batches.register(batch);
-    if (this.fence) this.fence.records += batch.count;
-    const slots = new Uint32Array(batch.count);
-    this.#takesStale = this.#order?.isStale(batch.ids) === true ||
-      this.#series?.has(batch) === true;
-    const admitted = admit(
-      {
-        context,
-        sources,
-        pipelines,
-        pipelineId,
-        isStale: this.#takesStale,
-        pulledFrom: this.#pulledFrom,
-        credit,
-        bytes,
-        badTexts,
-        rivals,
-        traits: this.traits,
-        producerId: this.producerId,
-        mayHaveRetries: this.#hasSenders &&
-          !this.#listener.hasDrawnKeys?.(batch.batchId),
-      },
-      batch,
-      slots,
-    );
-    this.#next.taken(batch.count, bytes);
-    if (admitted.length > 0) {
-      batch.arrival = arrivalOf(arrivedMs, admitted);
-      batch.countBytes(admitted[0]!.source.account, bytes);
-      context.tracer?.accepted(batch, slots);
-      const buffer = batch.bufferOf(slots);
-      buffer.isJsonLines = waiting.isJsonLines === true;
-      // A sidecar passes its pulled records on as a producer that resends and replays.
-      const mayBePulled = this.#order !== undefined && replays;
-      const pushedMs = mayBePulled ? nowMs - passedPullMs : nowMs;
-      for (const { source, entries, records } of admitted) {
-        this.#wait.carries(source);
-        for (const { run, stage } of entries) {
-          if (isPushed) {
-            run.pushedMs.set(run.pipeline.stages[stage]!.id, pushedMs);
-          }
-          run.enter(stage, buffer, records);
-        }
-      }
-      buffer.release();
-    } else if (batch.open > 0 && this.#source) {
-      // Copies of records in flight keep their batch too.
-      batch.countBytes(this.#source.account, bytes);
-    } else this.#series?.note(batch);
-    if (batch.count === 0) context.tracker.batches.queueAcks(batch);
-    context.flushAcks();
-    this.#takesStale = false;
-  }
-
   /** Notes that the source will not send these records again. The offset no longer waits for them. */
   giveUp({ sourceId, partition, first, last }: RecordRange): void {
     const { context, sources, pipelineId } = this.#host;
@@ -386,37 +294,17 @@ export class SourceSession implements BatchSender {
     else answerRefusedLate(this.#listener, batch, this.#host.held());
     if (areRefused) {
       // A stale batch does not extend the pause, as the source waits already.
-      if (!this.#takesStale) this.#pause();
-    } else if (batch.freshCount > 0) this.#refusals = 0;
+      if (!this.#intake.takesStale && this.#needsCredit) {
+        this.#pause.refused(this.#level);
+      }
+    } else if (batch.freshCount > 0) this.#pause.accepted();
     this.update();
-  }
-
-  /**
-   * Makes the source pause after refused records. Otherwise it could send them again at once and keep the router
-   * busy. Pauses grow until records are accepted. Batches that arrive during the pause are still answered at once. If
-   * they waited, they could be accepted before the refused records.
-   */
-  #pause(): void {
-    if (!this.#needsCredit) return;
-    this.#refusedInPause++;
-    if (this.#cancelPause) return;
-    const ms = Math.min(
-      refusedPauseMs * 2 ** this.#refusals++,
-      refusedPauseMsMax,
-    );
-    this.#listener.pressed(this.#level, true, ms);
-    const { scheduler } = this.#host.context.ports;
-    this.#cancelPause = scheduler.after(ms, () => {
-      this.#cancelPause = undefined;
-      this.#refusedInPause = 0;
-      this.update();
-    });
   }
 
   /** Accepts waiting batches, and sends the source new credit and backpressure levels. */
   update(): void {
     if (this.closed) return;
-    for (let next; (next = this.#batches.next());) this.#take(next);
+    for (let next; (next = this.#batches.next());) this.#intake.take(next);
     if (!this.#batches.isEmpty) this.#host.sessionWaits(this);
     this.#readOn();
     this.#grant();
@@ -432,7 +320,7 @@ export class SourceSession implements BatchSender {
   }
 
   #readOn(): void {
-    if (!this.#waitsToRead || this.#ignoresPause) return;
+    if (!this.#waitsToRead || this.#pause.isIgnored) return;
     if (!this.#hasRoom()) return this.#host.sessionWaits(this);
     this.#waitsToRead = false;
     this.#credit.setRead(true, this.#source);
@@ -449,12 +337,12 @@ export class SourceSession implements BatchSender {
     }
     this.closed = true;
     this.link.close();
-    this.#cancelPause?.();
+    this.#pause.close();
     this.#credit.close();
     // Waiting batches have no answer, so their source sends them again.
     this.#inFlight -= this.#batches.clear();
     const stored = this.#host.sessionClosed(this);
-    if (this.#hasOffsets) this.stored = stored;
+    if (this.#intake.hasOffsets) this.stored = stored;
   }
 
   /** Counts the outcomes. Returns true if records were refused that can be sent again. */
@@ -475,19 +363,14 @@ export class SourceSession implements BatchSender {
 
   #grant(): void {
     const { isDraining, budget } = this.#host.context;
-    if (isDraining || this.#cancelPause || !this.#needsCredit) return;
+    if (isDraining || this.#pause.isOn || !this.#needsCredit) return;
     const grant = this.#credit.grant(this.#inFlight, this.#source?.account);
     const { bytesMax } = budget.bounds;
     if (grant) this.#listener.granted(grant.records, grant.untilMs, bytesMax);
   }
 
-  /** True if the source continues to send during a pause. */
-  get #ignoresPause(): boolean {
-    return this.#refusedInPause >= refusedBatchesMax;
-  }
-
   #hasRoom(): boolean {
-    if (!this.#batches.isEmpty || this.#ignoresPause) return false;
+    if (!this.#batches.isEmpty || this.#pause.isIgnored) return false;
     // While pipelines change, a pushed batch waits here, but a pulled one must wait for `mayRead`.
     const isPulled = this.#pulledFrom !== undefined;
     if (isPulled && this.#host.holds.holdsAll) return false;
