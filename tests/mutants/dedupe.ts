@@ -91,8 +91,8 @@ export const dedupeMutants: readonly Mutant[] = [
   ),
   inFlows(
     "dedupe claims of split records wait for each other",
-    "lib/core/flow/front/flow.ts",
-    "endCrossedWaits(usedRuns, this.#context.tracker);",
+    "lib/core/flow/front/housekeeping.ts",
+    "endCrossedWaits(usedRuns, context.tracker);",
     "",
   ),
   inResets(

@@ -244,7 +244,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "finds room during the update",
   edits: [{
     file: "lib/core/flow/front/flow.ts",
-    from: "this.#flushAcks(() => this.#pipelines.set(pipeline));",
+    from: "this.#flusher.flush(() => this.#pipelines.set(pipeline));",
     to: "this.#pipelines.set(pipeline);",
   }],
 }, {

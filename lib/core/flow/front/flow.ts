@@ -5,10 +5,7 @@
  * Every accepted record is settled, rejected, or in flight. Records that are in flight when the flow closes have no
  * ack, so their sources send them again.
  */
-import { AckTracker } from "../acks/ack_tracker.ts";
-import { Budget } from "../acks/budget.ts";
-import { CallHold } from "../call_hold.ts";
-import { CallLedger } from "../call_ledger.ts";
+import type { Budget } from "../acks/budget.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
 import {
   answerAbout,
@@ -16,26 +13,23 @@ import {
   type KeyQuestion,
 } from "../../dedupe/key_questions.ts";
 import type { KeyTable } from "../../dedupe/key_table.ts";
-import { housekeepingMs } from "../../limits.ts";
 import type { CompiledPipeline } from "../../topology/types.ts";
-import { log } from "../../../base/log.ts";
-import { onBeat } from "../../../base/scheduler.ts";
-import { DeadLetterLog } from "../dead_letter_log.ts";
-import { FlowCounters } from "../counters.ts";
+import type { FlowCounters } from "../counters.ts";
 import { stopping } from "../failure.ts";
 import type { FlowContext, FlowPorts } from "../flow_context.ts";
-import { type FlowOptions, resolveFlowOptions } from "../flow_options.ts";
+import type { FlowOptions } from "../flow_options.ts";
 import {
   type PipelineReport,
   reportOf,
   withStoppedStages,
 } from "./flow_report.ts";
+import { AckFlusher } from "./ack_flusher.ts";
+import { startHousekeeping } from "./housekeeping.ts";
+import { newContext } from "./new_context.ts";
 import { StageHolds } from "./stage_holds.ts";
 import { stageErrorsOf } from "../stages/stage_errors.ts";
 import { OffsetCommitter } from "../acks/offset_committer.ts";
-import { endCrossedWaits } from "../pipelines/crossed_waits.ts";
 import { Pipelines } from "../pipelines/pipelines.ts";
-import { OpenWrites } from "../open_writes.ts";
 import { Repairer } from "../admission/repairer.ts";
 import type { CreditAnswer } from "../admission/credits.ts";
 import { grantCredits } from "../admission/credit_requests.ts";
@@ -56,15 +50,13 @@ import {
 import { Sources } from "../admission/sources.ts";
 import { SourceHolds } from "../admission/source_holds.ts";
 import { StageEntry } from "../admission/stage_entry.ts";
-import { Views } from "../views.ts";
 import { type Places, placesOf } from "../admission/record_places.ts";
 import type { RecordName } from "../traces/sighting.ts";
-import { Tracer } from "../traces/tracer.ts";
 
 /** The flow of one router or sidecar. */
 export class Flow implements AsyncDisposable {
-  readonly counters: FlowCounters = new FlowCounters();
-  readonly taps: FlowContext["taps"] = new Set();
+  readonly counters: FlowCounters;
+  readonly taps: FlowContext["taps"];
   readonly repairer: Repairer;
   readonly replayer: Replayer;
   readonly crowding: Crowding;
@@ -76,41 +68,24 @@ export class Flow implements AsyncDisposable {
   readonly #entry: StageEntry;
   readonly #receiver: Receiver;
   readonly #sessions: Set<SourceSession> = new Set();
-  /** Sessions that wait for room. */
-  readonly #waiting: Set<SourceSession> = new Set();
+  readonly #flusher: AckFlusher;
   readonly #holds: SourceHolds = new SourceHolds();
   readonly #host: SessionHost;
+  readonly #cancelTick: () => void;
   #closed = false;
-  #isFlushing = false;
-  #mustFlush = false;
-  #cancelTick: () => void;
 
   constructor(ports: FlowPorts, options: FlowOptions = {}) {
-    const resolved = resolveFlowOptions(options);
-    const budget = new Budget(resolved.bounds);
-    const views = new Views();
-    this.#context = {
-      isDraining: false,
-      ports,
-      options: resolved,
-      budget,
-      tracker: new AckTracker(budget),
-      tracer: ports.spans && new Tracer(ports.spans, ports),
-      counters: this.counters,
-      taps: this.taps,
-      views,
-      releaseBatch: (view) => views.release(view, ports),
-      calls: new CallLedger(),
-      deadLetterLog: new DeadLetterLog(ports.clock, ports.warn ?? log.warn),
-      openWrites: ports.noteOpenWrites &&
-        new OpenWrites(ports.noteOpenWrites, ports.scheduler),
-      replays: new Map(),
-      hold: new CallHold(() => this.#flushAcks()),
-      flushAcks: () => this.#flushAcks(),
-    };
+    this.#context = newContext(ports, options, () => this.#flusher.flush());
+    this.counters = this.#context.counters;
+    this.taps = this.#context.taps;
     this.#pipelines = new Pipelines(this.#context);
     this.#sources = new Sources(this.#context, this.#pipelines);
     this.#committer = new OffsetCommitter(this.#context);
+    this.#flusher = new AckFlusher(
+      this.#context,
+      this.#pipelines,
+      this.#committer,
+    );
     const entry = this.#entry = new StageEntry(this.#context);
     this.replayer = new Replayer(this.#context, this.#pipelines, entry);
     this.#receiver = new Receiver(this.#context, this.#pipelines, entry);
@@ -123,7 +98,7 @@ export class Flow implements AsyncDisposable {
     });
     this.stageHolds = new StageHolds(this.#pipelines, this.#context.flushAcks);
     this.#host = this.#sessionHost("");
-    this.#cancelTick = this.#tickLater();
+    this.#cancelTick = startHousekeeping(this.#host, this.#sessions);
   }
 
   /** Records in flight, their bytes, and the partitions that are tracked. */
@@ -195,7 +170,7 @@ export class Flow implements AsyncDisposable {
    */
   setPipeline(pipeline: CompiledPipeline): void {
     this.#sources.noteVersion(pipeline);
-    this.#flushAcks(() => this.#pipelines.set(pipeline));
+    this.#flusher.flush(() => this.#pipelines.set(pipeline));
   }
 
   /**
@@ -209,7 +184,7 @@ export class Flow implements AsyncDisposable {
     return () => {
       this.#holds.remove(sourceId);
       if (this.#closed) return;
-      this.#flushAcks(() => isCommand && this.#pipelines.endCommand());
+      this.#flusher.flush(() => isCommand && this.#pipelines.endCommand());
     };
   }
 
@@ -256,13 +231,13 @@ export class Flow implements AsyncDisposable {
 
   /** Rejects the records in a pipeline. Their sources still have them. */
   giveUpPipeline(pipelineId: string): void {
-    this.#flushAcks(() => this.#pipelines.abandonAll(pipelineId));
+    this.#flusher.flush(() => this.#pipelines.abandonAll(pipelineId));
   }
 
   /** Takes the records of closed fences out of all queues and retries. */
   withdraw(): void {
     this.#pipelines.withdraw();
-    this.#flushAcks();
+    this.#flusher.flush();
   }
 
   /** The status of a pipeline. Undefined if it does not run here. */
@@ -331,7 +306,7 @@ export class Flow implements AsyncDisposable {
   /** Looks for services again after a change. Without `names`, any service may have changed. */
   servicesChanged(names?: ReadonlySet<string>): void {
     this.#pipelines.servicesChanged(names);
-    this.#flushAcks();
+    this.#flusher.flush();
   }
 
   /**
@@ -350,7 +325,7 @@ export class Flow implements AsyncDisposable {
   /** Moves the offset past refused records, for one partition or all. */
   skipRefused(sourceId: string, partition?: number): void {
     this.#sources.skipRefused(sourceId, partition);
-    this.#flushAcks();
+    this.#flusher.flush();
   }
 
   /** Notes the record at which the source resumes. From this record on, records are new. */
@@ -404,7 +379,7 @@ export class Flow implements AsyncDisposable {
     for (let waited = true; waited;) {
       await this.#pipelines.settled();
       const { waitingBytes } = this.#context.budget;
-      this.#flushAcks();
+      this.#flusher.flush();
       waited = this.#context.budget.waitingBytes < waitingBytes;
     }
     await this.#committer.flush();
@@ -432,34 +407,6 @@ export class Flow implements AsyncDisposable {
     return this.close();
   }
 
-  /**
-   * Sends all known acks and schedules offset commits. Batches that are accepted during this are handled in the same
-   * loop. No batch is accepted during `change`, because it would find the pipelines half changed.
-   */
-  #flushAcks(change?: () => void): void {
-    this.#mustFlush = true;
-    if (this.#isFlushing) return change?.();
-    this.#isFlushing = true;
-    const { tracker } = this.#context;
-    try {
-      change?.();
-      while (this.#mustFlush) {
-        this.#mustFlush = false;
-        tracker.sendAcks();
-        for (const session of this.#waiting) {
-          if (session.isWaiting) session.update();
-          if (!session.isWaiting) this.#waiting.delete(session);
-        }
-        if (tracker.raised.length === 0) continue;
-        this.#committer.add(tracker.raised);
-        tracker.raised.length = 0;
-      }
-      this.#pipelines.lingers.recordsMoved();
-    } finally {
-      this.#isFlushing = false;
-    }
-  }
-
   #versionsOf(pipelineId: string, stageId: string): Pipelines["stages"] {
     return this.#pipelines.runsOf(pipelineId).flatMap(({ stages }) =>
       stages.filter(({ settings }) => settings.id === stageId)
@@ -481,28 +428,7 @@ export class Flow implements AsyncDisposable {
         // The source may continue at another router, which needs the offsets.
         if (!this.#closed) await this.#committer.commitAll();
       },
-      sessionWaits: (session) => void this.#waiting.add(session),
+      sessionWaits: (session) => void this.#flusher.waiting.add(session),
     };
-  }
-
-  /** Runs the periodic checks: stuck pipelines, reset and fresh partitions, expired credit, and new room. */
-  #tickLater(): () => void {
-    const { scheduler } = this.#context.ports;
-    return onBeat(scheduler).after(housekeepingMs, () => {
-      this.#pipelines.checkProgress();
-      this.#sources.closeResets();
-      this.#sources.forgetFresh();
-      this.crowding.look();
-      const { usedRuns } = this;
-      endCrossedWaits(usedRuns, this.#context.tracker);
-      for (const { stages } of usedRuns) {
-        for (const stage of stages) {
-          if (stage.room.lacksOutputRoom) stage.wake();
-        }
-      }
-      this.#flushAcks();
-      for (const session of this.#sessions) session.update();
-      this.#cancelTick = this.#tickLater();
-    });
   }
 }
