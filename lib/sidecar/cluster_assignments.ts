@@ -55,7 +55,7 @@ export interface ClusterAssignmentsParts {
   /** Called when assignments or services may have changed. */
   readonly onChange: () => void;
   /** Called when a backup was restored, and when the sidecar first hears of an earlier restore. */
-  readonly onRestore: () => void;
+  readonly onRestore: (restoredAt: number) => void;
   /** Called when dead letters of the pipeline were discarded, and when the sidecar first hears of an earlier discard. */
   readonly onDiscard: (pipelineId: string) => void;
   /** The status of the sidecar, as last checked. */
@@ -257,7 +257,7 @@ export class ClusterAssignments {
     const { assigned, onChange, onRestore, onDiscard } = this.#parts;
     if (restoredAt > 0n && restoredAt !== this.#restoredAt) {
       this.#restoredAt = restoredAt;
-      onRestore();
+      onRestore(Number(restoredAt));
     }
     const known = this.#discards;
     this.#discards = new Map(Object.entries(discards));

@@ -32,6 +32,7 @@ export class SidecarOffsets implements OffsetPort {
   readonly #held: Set<string> = new Set();
   /** True while `lookForResets` runs. */
   #isLooking = false;
+  #restoredAt = 0;
 
   /**
    * `changed` is called with partitions whose offsets others may have committed. `reset` is called
@@ -105,6 +106,17 @@ export class SidecarOffsets implements OffsetPort {
     return this.#bySource.get(sourceId)?.get(partition);
   }
 
+  restoredAt(): number {
+    return this.#restoredAt;
+  }
+
+  /** Forgets all offsets, because a restore has replaced them. */
+  restored(restoredAt: number): void {
+    this.#restoredAt = restoredAt;
+    this.#bySource.clear();
+    this.#held.clear();
+  }
+
   /** A sidecar cannot see all holds of the cluster, so it bounds its own. */
   heldPartitions(): number {
     return this.#held.size;
@@ -120,10 +132,11 @@ export class SidecarOffsets implements OffsetPort {
   }
 
   async commit(positions: readonly PartitionCommit[]): Promise<void> {
+    const restoredAt = this.#restoredAt;
     for (let at = 0; at < positions.length; at += sidecarCommitsAtOnce) {
       await Promise.all(
         positions.slice(at, at + sidecarCommitsAtOnce).map((each) =>
-          this.#commit(each)
+          this.#commit(each, restoredAt)
         ),
       );
     }
@@ -131,6 +144,7 @@ export class SidecarOffsets implements OffsetPort {
 
   async #commit(
     { sourceId, partition, offset, hold, epoch }: PartitionCommit,
+    restoredAt: number,
   ): Promise<void> {
     const position = { offset, hold, epoch };
     if (hold) this.#held.add(`${partition} ${sourceId}`);
@@ -138,8 +152,9 @@ export class SidecarOffsets implements OffsetPort {
     const isCommitted = await this.#checkpoints.commitPosition(
       sourceId,
       partition,
-      position,
+      { ...position, restoredAt },
     );
+    if (restoredAt !== this.#restoredAt) return;
     const known = this.#bySource.get(sourceId);
     // The answer can come after the offsets of a reset were applied.
     const isOutdated = epoch < (known?.get(partition)?.epoch ?? 0);

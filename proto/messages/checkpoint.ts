@@ -172,6 +172,12 @@ export interface CommitOffsetRequest {
    * refused. Absent: the present one, and the hold stays unchanged.
    */
   epoch?: bigint | undefined;
+  /**
+   * The `restored_at` that a sidecar had from its heartbeat when it took the
+   * records. After a later restore, the offset is not raised. Absent: the
+   * commit does not depend on restores.
+   */
+  restoredAt?: bigint | undefined;
 }
 
 /** Refused records that may be sent again. The offset stays below them. */

@@ -848,7 +848,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "a sidecar",
   edits: [{
     file: "lib/sidecar/cluster_assignments.ts",
-    from: "      onRestore();",
+    from: "      onRestore(Number(restoredAt));",
     to: "      void onRestore;",
   }],
 }, {
@@ -873,17 +873,25 @@ export const recordMutants: readonly Mutant[] = [{
   name: "restore: the resends of a source service count as duplicates",
   job: "integration/backup/waiting_cluster",
   edits: [{
-    file: "lib/router/start/offset_port.ts",
-    from: "partition < freshPartitionMin ? state.restoredAt : 0;",
+    file: "lib/core/flow/restored_offsets.ts",
+    from: "partition < freshPartitionMin ? stored.restoredAt() : 0;",
     to: "0;",
   }],
 }, {
   name: "restore: waiting records raise a restored offset",
   job: "integration/backup/waiting_cluster",
   edits: [{
-    file: "lib/router/start/offset_port.ts",
+    file: "lib/core/flow/restored_offsets.ts",
     from: "epoch > lowest ? [position] : [];",
     to: "[position];",
+  }],
+}, {
+  name: "restore: a sidecar reads on",
+  job: "integration/backup/sidecar_restore",
+  edits: [{
+    file: "lib/sidecar/running_sidecar.ts",
+    from: "offsets.restored(restoredAt);",
+    to: "void restoredAt;",
   }],
 }, {
   name: "resets: a restore has no number",

@@ -98,6 +98,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     .filter((name) => !/^conveyor\.(cluster|state)\./.test(name));
   // The contract describes the messages of DeadLetters only in words.
   assertEquals([...new Set(added)].sort(), [
+    // The restore that a sidecar knows.
+    "conveyor.checkpoint.CommitOffsetRequest",
     // The records whose acks were lost.
     "conveyor.common.ProducerTraits",
     // The mark of CSV cells.

@@ -4,45 +4,11 @@
  */
 import { assertEquals } from "@std/assert";
 import { CheckpointClient } from "@conveyor/grpc";
-import { serveSource } from "@conveyor/grpc/connector";
-import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { pause } from "../../../lib/base/pause.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { TwoSinks, upTo } from "../../fixtures/routers/two_sinks.ts";
+import { ServedLog } from "../../fixtures/services/served_log.ts";
 import { until } from "../../fixtures/time/until.ts";
-
-/** A service whose log has the lines of a file. */
-class Log {
-  isDown = false;
-  refusals = 0;
-  /** The source id of its latest pull. */
-  sourceId = "";
-
-  async serve(shop: TwoSinks): Promise<object> {
-    // deno-lint-ignore no-this-alias -- a generator has its own
-    const log = this;
-    const server = await serveSource(async function* (pull) {
-      const { sourceId, positions, signal } = pull;
-      log.sourceId = sourceId;
-      if (log.isDown) {
-        log.refusals++;
-        throw new ConveyorError(Code.Unavailable, "not now");
-      }
-      for (let n = Number(positions.get(0) ?? 1); !signal.aborted;) {
-        const count = Deno.readTextFileSync(shop.path).split("\n").length - 1;
-        if (n > count) await pause(10, signal);
-        else {
-          yield {
-            id: { sourceId, sequenceNumber: BigInt(n) },
-            json: { n: n++ },
-          };
-        }
-      }
-    }, { address: "127.0.0.1:0", signals: false });
-    return { source: { url: shop.use(server).url } };
-  }
-}
 
 Deno.test("a restore sends again what came after the backup, while records wait on three routers", async () => {
   await using dialed = new AsyncDisposableStack();
@@ -62,10 +28,10 @@ Deno.test("a restore sends again what came after the backup, while records wait 
     const shop = await start(`file-${id}`);
     await shop.apply({ ...shop.file(), routers: [id] });
   }
-  const live = new Log(), away = new Log();
+  const live = new ServedLog(), away = new ServedLog();
   for (const [id, log] of Object.entries({ live, away })) {
     const shop = await start(id);
-    await shop.apply(await log.serve(shop));
+    await shop.apply({ source: { url: await log.serve(shop) } });
   }
   for (const shop of shops) shop.put(2);
   for (const shop of shops) await shop.mended(2);

@@ -20,6 +20,7 @@ import {
 import { requiredString } from "../../../base/options.ts";
 import { timestampOf } from "../../../base/wire_time.ts";
 import { CommandBatcher } from "../../../core/cluster/consensus/command_batcher.ts";
+import { duringRestore } from "../../../core/flow/restored_offsets.ts";
 import {
   commitOffsets,
   type OffsetCommit,
@@ -93,7 +94,7 @@ export class CheckpointHandler implements CheckpointHandlers {
   }
 
   commitOffset: CheckpointHandlers["commitOffset"] = async (
-    { sourceId, partition, offset, hold, epoch },
+    { sourceId, partition, offset, hold, epoch, restoredAt },
     { signal, role },
   ) => {
     requiredString("source_id", sourceId);
@@ -102,6 +103,11 @@ export class CheckpointHandler implements CheckpointHandlers {
       const rule =
         "must not name a connector or a function, whose offsets routers commit";
       throw invalidArgument("source_id", rule, sourceId);
+    }
+    if (restoredAt !== undefined) {
+      const { state } = this.#replicated;
+      if (state.isRestoring) throw duringRestore();
+      if (restoredAt < state.restoredAt) return { success: false };
     }
     const commit = {
       sourceId,

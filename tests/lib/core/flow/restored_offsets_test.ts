@@ -4,7 +4,7 @@ import type { State } from "../../../../lib/core/cluster/state/state.ts";
 import { offsetPort } from "../../../../lib/router/start/offset_port.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 
-Deno.test("offsetPort() shows a restore as a reset, and commits no position from before it", async () => {
+Deno.test("a flow sees a restore as a reset, and commits no position from before it", async () => {
   // Partition 1 was reset before the backup, and partition 2 after restore 41.
   const epochs = [undefined, 9, 50];
   const state = {
