@@ -64,7 +64,11 @@ export class Copy implements Disposable {
   }
 
   /** Runs `deno` with these edits in place, and then undoes them. */
-  async run(args: readonly string[], edits: readonly Edit[]): Promise<Outcome> {
+  async run(
+    args: readonly string[],
+    edits: readonly Edit[],
+    secondsMax?: number,
+  ): Promise<Outcome> {
     using undo = new DisposableStack();
     for (const { file, from, to } of edits) {
       const path = `${this.#folder}/${file}`;
@@ -78,6 +82,7 @@ export class Copy implements Disposable {
       // The bundle of a run lacks the planted bug.
       { [runFolderVariable]: "" },
       `${this.#folder}/output.log`,
+      secondsMax,
     );
   }
 

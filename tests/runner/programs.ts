@@ -90,6 +90,7 @@ export const tasks: Readonly<Record<string, Task>> = {
     default: "cluster",
     programs: {
       cluster: run("tests/simulation/sim.ts"),
+      changes: run("tests/mutants/changes_main.ts"),
       mutants: run("tests/mutants/main.ts"),
     },
   },
