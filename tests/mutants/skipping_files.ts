@@ -20,9 +20,12 @@ export const subjects: readonly Subject[] = [{
       `${flow}/dues`,
       "dues edit_dues passage passage_now passage_order",
     ),
-    ...sources(`${flow}/dues`, "proofs resent_keys standings"),
+    ...sources(`${flow}/dues`, "passage_dues proofs resent_keys standings"),
     ...sources(`${flow}/pipelines`, "due_records forwarding record_dues"),
-    ...sources(`${flow}/acks`, "read_trail receipts trail_rounds"),
+    ...sources(
+      `${flow}/acks`,
+      "read_trail receipt_writer receipts trail_rounds",
+    ),
     ...sources(`${flow}/admission`, "replay_receipts"),
     ...sources("lib/core/pull", "passed_form stored_trail"),
   ],
@@ -30,7 +33,7 @@ export const subjects: readonly Subject[] = [{
     [
       `tests/${flow}/dues`,
       `tests/${flow}/pipelines`,
-      ...tests(`${flow}/acks`, "read_trail receipts"),
+      ...tests(`${flow}/acks`, "read_trail receipt_writer receipts"),
       ...tests(flow, "waiting_records moved_branches replay_receipts routing"),
       ...tests("lib/core/pull", "passed_form"),
     ],

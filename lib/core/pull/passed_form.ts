@@ -5,49 +5,78 @@
  * wrote 1 for a settled record.
  */
 import type { PassedRecords } from "../flow/acks/trail_rounds.ts";
-import { type Passage, settled } from "../flow/dues/passage.ts";
+import { isKnownTo030, type Passage, settled } from "../flow/dues/passage.ts";
 
 /** Records that the cluster stores for the next read of a partition, and the size of their passages. Later records come again. */
 export const passedRecordsMax = 115_000;
 const passagesBytesMax = 100_000;
 const recordBytes = 8;
 const newline = 0x0a;
+const encoder = new TextEncoder();
 
 interface Head {
   /** Names the stored cursor to which the records belong. */
   readonly mark: string;
-  readonly passages: readonly (readonly string[])[];
+  /** The notes of each passage that release 0.3.0 knows. */
+  readonly passages: (readonly string[])[];
+  /** Its other notes, as indexes in `notes`. */
+  readonly more?: (readonly number[])[];
+  readonly notes?: readonly string[];
+}
+
+/** Gives each passage its number, while the head has room. */
+class PassageTable {
+  readonly #numbers: Map<Passage, number | undefined> = new Map();
+  /** By the JSON of the passage's two lists. */
+  readonly #rows: Map<string, number> = new Map();
+  readonly #notes: Map<string, number> = new Map();
+  #bytes = 0;
+
+  numberOf(passage: Passage): number | undefined {
+    return this.#numbers.getOrInsertComputed(passage, () => this.#add(passage));
+  }
+
+  headWith(mark: string): Head {
+    const rows = Array.from(this.#rows.keys(), (json) => JSON.parse(json));
+    const passages = rows.map(([known]) => known);
+    const more = rows.map(([, others]) => others);
+    return { mark, passages, more, notes: [...this.#notes.keys()] };
+  }
+
+  #add(passage: Passage): number | undefined {
+    const all = [...passage].sort(),
+      others = all.filter((it) => !isKnownTo030(it));
+    this.#bytes += bytesOf(others.filter((it) => !this.#notes.has(it)));
+    if (this.#bytes > passagesBytesMax) return undefined;
+    const row = [
+      all.filter(isKnownTo030),
+      others.map((it) => this.#notes.getOrInsert(it, this.#notes.size)),
+    ];
+    const json = JSON.stringify(row);
+    if (!this.#rows.has(json)) this.#bytes += bytesOf(row);
+    if (this.#bytes > passagesBytesMax) return undefined;
+    return this.#rows.getOrInsert(json, this.#rows.size + 2);
+  }
 }
 
 export function encodePassed(
   mark: string,
   { prints, passages }: PassedRecords,
 ): Uint8Array {
-  const encoder = new TextEncoder();
   const body = new DataView(
     new ArrayBuffer(Math.min(prints.length, passedRecordsMax) * recordBytes),
   );
-  /** By the JSON of a passage. */
-  const numbers = new Map<string, number>();
-  const texts = new Map<Passage, string>();
-  let length = 0, headBytes = 0;
+  const table = new PassageTable();
+  let length = 0;
   for (let at = 0; length < body.byteLength; at++, length += recordBytes) {
-    const passage = passages[at];
-    let number = 0;
-    if (passage !== undefined) {
-      const json = texts.getOrInsertComputed(passage, jsonOf);
-      if (!numbers.has(json)) headBytes += encoder.encode(json).length + 1;
-      if (headBytes > passagesBytesMax) break;
-      number = numbers.getOrInsert(json, numbers.size + 2);
-    }
+    const passage = passages[at],
+      number = passage ? table.numberOf(passage) : 0;
+    if (number === undefined) break;
     body.setUint16(length, Math.floor(prints[at]! / 2 ** 32));
     body.setUint32(length + 2, prints[at]! >>> 0);
     body.setUint16(length + 6, number);
   }
-  const head: Head = {
-    mark,
-    passages: Array.from(numbers.keys(), (json) => JSON.parse(json)),
-  };
+  const head = table.headWith(mark);
   const line = encoder.encode(`${JSON.stringify(head)}\n`);
   const bytes = new Uint8Array(line.length + length);
   bytes.set(line);
@@ -55,8 +84,8 @@ export function encodePassed(
   return bytes;
 }
 
-function jsonOf(passage: Passage): string {
-  return JSON.stringify([...passage].sort());
+function bytesOf(list: readonly unknown[]): number {
+  return list.length === 0 ? 0 : encoder.encode(JSON.stringify(list)).length;
 }
 
 /** Undefined if the records belong to another cursor. */
@@ -70,7 +99,10 @@ export function decodePassed(
   );
   if (head.mark !== mark) return undefined;
   const known: (Passage | undefined)[] = [undefined, settled];
-  for (const notes of head.passages) known.push(new Set(notes));
+  for (const [at, notes] of head.passages.entries()) {
+    const others = head.more?.[at]!.map((it) => head.notes![it]!) ?? [];
+    known.push(new Set([...notes, ...others]));
+  }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const prints: number[] = [], passages: (Passage | undefined)[] = [];
   for (let at = start; at < bytes.length; at += recordBytes) {

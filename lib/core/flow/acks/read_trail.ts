@@ -147,7 +147,7 @@ export class ReadTrail {
     const last = all.passages.findLastIndex((it) => it !== undefined);
     return {
       prints: all.prints.slice(0, last + 1),
-      passages: all.passages.slice(0, last + 1),
+      passages: inOrder(all.passages.slice(0, last + 1), this.#goals),
     };
   }
 
@@ -188,7 +188,13 @@ export class ReadTrail {
   /** Names the goals of the settled records, so that a later sink is owed these too. */
   #spelled(passages: Passages): Passages {
     const everywhere = settledIn(this.#pipelines);
-    return passages.map((it) => it === settled ? everywhere : it);
+    return mapped(
+      passages,
+      (it) =>
+        it.isSupersetOf(settled)
+          ? it.difference(settled).union(everywhere)
+          : it,
+    );
   }
 
   /** The ids of the sinks whose reset covers records of the trail, and has brought them no batch yet. */
@@ -248,10 +254,7 @@ export class ReadTrail {
     for (const [at, [batch, stretch]] of all.entries()) {
       const passages = found![at];
       stretch.prints = printsOf(batch.view.serialized(), batch.count);
-      stretch.passages = Array.from(
-        batch.outcomes,
-        (it, place) => it === Outcome.Accepted ? settled : passages?.[place],
-      );
+      stretch.passages = [...passages ?? Array(batch.count)];
       stretch.isCut ||= passages === undefined;
       for (const it of batch.pipelines ?? []) this.#pipelines.add(it);
     }

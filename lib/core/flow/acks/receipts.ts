@@ -13,6 +13,8 @@ export const partPrintsMax = 500_000;
 
 /** A sink that has confirmed records, or a stage that has stored them as dead letters. */
 export interface Giver extends StagePlace {
+  /** True for all dead letters. */
+  readonly isLetter?: boolean;
   /** True for the dead letters of records that had passed the stage, and that its routes did not take. */
   readonly isUnrouted: boolean;
 }

@@ -8,7 +8,7 @@
  *   merged           mail   mail   mail, log   log         log
  */
 import type { StagePlace } from "../../topology/places.ts";
-import { type Passage, passageAt, type Passages } from "../dues/passage.ts";
+import { notesAt, type Passage, type Passages } from "../dues/passage.ts";
 
 /** Records in the order of their source. */
 export interface PassedRecords {
@@ -35,10 +35,10 @@ export function withRound(
   const merged = round.passages.map((passage, at) => {
     const ids = round.chosen[at];
     if (ids === undefined) return passage;
-    const own = passageAt(passage, goals.filter(isAmong(ids)));
+    const own = notesAt(passage, goals.filter(isAmong(ids)));
     const before = at + shift < end ? earlier.passages[at + shift] : undefined;
     const others = withoutSinks(before, ids, goals);
-    return own && others ? own.union(others) : own ?? others;
+    return unlessEmpty(own.union(others ?? own));
   });
   const ids = [...new Set(round.chosen)].flatMap((it) => it ?? []);
   return {
@@ -58,7 +58,11 @@ export function withoutSinks(
   goals: readonly StagePlace[],
 ): Passage | undefined {
   const isChosen = isAmong(ids);
-  return passageAt(passage, goals.filter((it) => !isChosen(it)));
+  return unlessEmpty(notesAt(passage, goals.filter((it) => !isChosen(it))));
+}
+
+function unlessEmpty(passage: Passage): Passage | undefined {
+  return passage.size > 0 ? passage : undefined;
 }
 
 function isAmong(ids: readonly string[]): (place: StagePlace) => boolean {

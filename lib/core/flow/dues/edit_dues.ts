@@ -46,6 +46,7 @@ export class Course {
   readonly owedGivers: readonly Giver[];
   /** The indexes of the sinks that have all of the record. */
   readonly #covered: ReadonlySet<number>;
+  readonly #uncovered: readonly StagePlace[];
   readonly #after: CompiledPipeline;
   readonly #edit: JointEdit;
   readonly #history: History;
@@ -75,6 +76,7 @@ export class Course {
     this.#covered = new Set(
       places.filter(isCovered).map(({ stage }) => stage.index),
     );
+    this.#uncovered = places.filter((it) => !this.#covered.has(it.stage.index));
   }
 
   /** The indexes of the stages that the record may reach, and that lack it. */
@@ -91,7 +93,10 @@ export class Course {
   duesBeside(lacking: ReadonlySet<number>): Dues {
     const { stages } = this.#after;
     const holders = [...this.#covered]
-      .filter((at) => lacking.has(at) && mayReplace(stages[at]!));
+      .filter((at) => lacking.has(at) && mayReplace(stages[at]!))
+      .filter((at) =>
+        !this.#hasLetter({ pipeline: this.#after, stage: stages[at]! })
+      );
     return {
       closed: this.#closed(this.#covered.difference(new Set(holders))),
       taken: this.#paths(false),
@@ -100,23 +105,36 @@ export class Course {
     };
   }
 
-  /** The parts that the stages have of a record with these receipts. */
-  partsOf(receipts: readonly Receipt[], isUnrouted: boolean): PartCounts {
+  /**
+   * The parts that the stages have of a record with these receipts. Only its further parts come to a stage that it
+   * does not pass again. So there, `left` counts: what an earlier edit has left.
+   */
+  partsOf(
+    receipts: readonly Receipt[],
+    isUnrouted: boolean,
+    left: PartCounts | undefined,
+  ): PartCounts {
     const all = new Map<string, Map<number, number>>();
     for (const { giver, prints } of receipts) {
       if (giver.isUnrouted !== isUnrouted) continue;
       for (const place of prints.length > 0 ? this.#uncovered : []) {
         if (!this.#edit.standsFor(place, giver, this.#owed)) continue;
-        const counts = all.getOrInsert(place.stage.id, new Map());
+        const { id, index } = place.stage;
+        if (!this.way?.has(index)) {
+          all.set(id, left?.get(id) ?? new Map());
+          continue;
+        }
+        const counts = all.getOrInsert(id, new Map());
         for (const it of prints) counts.set(it, (counts.get(it) ?? 0) + 1);
       }
     }
     return all;
   }
 
-  get #uncovered(): StagePlace[] {
-    return placesIn(this.#after)
-      .filter(({ stage }) => !this.#covered.has(stage.index));
+  #hasLetter(place: StagePlace): boolean {
+    return this.#whole.some(({ giver }) =>
+      giver.isLetter && this.#edit.standsFor(place, giver, this.#owed)
+    );
   }
 
   #paths(isUnrouted: boolean): Paths {

@@ -1,70 +1,130 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * What a record had behind it at a stop or a move, in a form that can be stored and that outlasts an edit. It is a set
- * of notes. Each has the `stageName` and one of these:
+ * of notes. Each has the name of a stage and one of these texts:
  *
  *   way DIGEST       the record's branch to this goal has ended, on the way with this `wayDigest`
  *   part all         the sink has all of the record, on whatever way
+ *   paths COUNT      it has that from so many paths, if they were several
  *   part some        the sink has a part
- *   part 0           the stage has the whole record, from its only path
- *   path LINEAGE     the same, from one of several paths
- *   letter PATH      the record is a dead letter, because the routes of the stage did not take it
+ *   order open       an older record may land behind it, so the sink may need it again
+ *   key awaited      the dedupe stage has yet to remember its key
+ *   path LINEAGE     the stage has the whole record from this path, or has stored it as a dead letter
+ *   part 0           the same, for the only path to a stage before the sinks
+ *   letter LINEAGE   the record is a dead letter, because the routes of the stage did not take it
  *
- * Release 0.3.0 knows `part all` and `part 0`, and ignores the others. It also wrote `part N` and `lineage N`, which
- * name a part by its place, and so count as `part some`.
+ * Release 0.3.0 knows `part all` and `part 0`, and ignores the others. At a sink, its `part 0` counts as `part all`.
+ * Its `part N` and `lineage N` name a part by its place, and so count as `part some`.
  */
 import { shortDigest } from "../../../base/short_digest.ts";
 import {
   isSinkPlace,
-  mayReplace,
   nextStages,
+  pathsTo,
   placesIn,
   sinkTargetOf,
   type StagePlace,
   wayDigest,
 } from "../../topology/places.ts";
 import type { CompiledPipeline } from "../../topology/types.ts";
-import { closedExcept, type Dues, onlyPath, outside } from "./dues.ts";
+import { onlyPath } from "./dues.ts";
 
 export type Passage = ReadonlySet<string>;
 
 /** A passage for each record. Undefined if nothing is known. */
 export type Passages = readonly (Passage | undefined)[];
 
-/** Stands for the passage of a settled record until the versions of its pipelines are known. */
+/** Stands for the notes of a settled record, until the versions of its pipelines are known. */
 export const settled: Passage = new Set(["settled"]);
 
-export const hasAll = "part all";
-export const hasSome = "part some";
-export const hasWhole = "part 0";
+export const Note = {
+  All: "part all",
+  Some: "part some",
+  Whole: "part 0",
+  OpenOrder: "order open",
+  Awaited: "key awaited",
+} as const;
+
+/** What a passage says about a stage in its present version. */
+export interface Said {
+  /** True if the record's branch to it has ended on the present way. */
+  readonly hasEnded: boolean;
+  /** True if that has happened on any way. */
+  readonly hasEverEnded: boolean;
+  readonly hasAll: boolean;
+  /** True if it has all or a part. */
+  readonly hasAny: boolean;
+  readonly isOrderOpen: boolean;
+  readonly isAwaited: boolean;
+  /** As in `Dues`. */
+  readonly taken: readonly number[];
+  readonly unrouted: readonly number[];
+}
 
 const names: WeakMap<StagePlace["stage"], string> = new WeakMap();
 
-/** The id of a stage, and a digest of its pipeline and its target, whose options can have a secret. */
-function stageName(place: StagePlace): string {
-  return names.getOrInsertComputed(place.stage, ({ id }) => {
-    return `${id} ${
-      shortDigest(`${place.pipeline.id} ${sinkTargetOf(place)}`)
-    }`;
-  });
-}
-
+/** A stage's name is its id, and a digest of its pipeline and its target, whose options can have a secret. */
 export function noteOf(place: StagePlace, text: string): string {
-  return `${stageName(place)} ${text}`;
+  const name = names.getOrInsertComputed(place.stage, ({ id }) => {
+    const target = shortDigest(`${place.pipeline.id} ${sinkTargetOf(place)}`);
+    return `${id} ${target}`;
+  });
+  return `${name} ${text}`;
 }
 
-/** The texts of the notes about a stage. */
+export function endedNote(goal: StagePlace): string {
+  return noteOf(goal, `way ${wayDigest(goal)}`);
+}
+
+/** The notes that a sink has all of a record. */
+export function notesOfAll(sink: StagePlace): string[] {
+  const paths = pathsTo(sink);
+  return [Note.All, ...paths > 1 ? [`paths ${paths}`] : []]
+    .map((text) => noteOf(sink, text));
+}
+
+export function isKnownTo030(note: string): boolean {
+  return note.endsWith(` ${Note.All}`) || note.endsWith(` ${Note.Whole}`);
+}
+
+export function isOfLetterOrPath(note: string): boolean {
+  return / (part 0|(path|letter) \S+)$/.test(note);
+}
+
+/** The notes about these stages. */
 export function notesAt(
   passage: Passage | undefined,
-  place: StagePlace,
-): string[] {
-  const start = noteOf(place, "");
-  return [...passage ?? []].filter((it) => it.startsWith(start))
-    .map((it) => it.slice(start.length));
+  places: readonly StagePlace[],
+): Passage {
+  const starts = places.map((it) => noteOf(it, ""));
+  return new Set(
+    passage?.values().filter((it) =>
+      starts.some((start) => it.startsWith(start))
+    ),
+  );
 }
 
-export function endedText(goal: StagePlace): string {
-  return `way ${wayDigest(goal)}`;
+export function saidOf(passage: Passage | undefined, place: StagePlace): Said {
+  const own = notesAt(passage, [place]), { length } = noteOf(place, "");
+  const texts = [...own].map((it) => it.slice(length)), paths = pathsTo(place);
+  const numbersOf = (word: string) =>
+    texts.filter((it) => it.startsWith(`${word} `))
+      .map((it) => Number(it.slice(word.length)));
+  const isWhole = texts.includes(Note.Whole), isSink = isSinkPlace(place);
+  // A further path can bring what the stage lacks.
+  const counts = (path: number) => path !== onlyPath || paths === 1;
+  return {
+    hasEnded: own.has(endedNote(place)),
+    hasEverEnded: texts.some((it) => it.startsWith("way ")),
+    hasAll: (texts.includes(Note.All) || isWhole && isSink) &&
+      paths <= Math.max(1, ...numbersOf("paths")),
+    hasAny: texts.some((it) => /^(part|lineage) /.test(it)),
+    isOrderOpen: texts.includes(Note.OpenOrder),
+    isAwaited: texts.includes(Note.Awaited),
+    taken: [...numbersOf("path"), ...isWhole && !isSink ? [onlyPath] : []]
+      .filter(counts),
+    unrouted: numbersOf("letter").filter(counts),
+  };
 }
 
 /** The stages that a record can owe something: the last ones, and those that remember its key. */
@@ -78,79 +138,11 @@ export function isDedupe({ stage }: StagePlace): boolean {
   return stage.selector.hosted?.kind === "dedupe";
 }
 
-/** The passage of a record that is settled in these pipelines. */
+/** The notes of a record that is settled in these pipelines. */
 export function settledIn(pipelines: Iterable<CompiledPipeline>): Passage {
   const goals = [...pipelines].flatMap(goalsIn);
   return new Set([
-    ...goals.map((it) => noteOf(it, endedText(it))),
-    ...goals.filter((it) => !isDedupe(it)).map((it) => noteOf(it, hasAll)),
+    ...goals.map(endedNote),
+    ...goals.filter((it) => !isDedupe(it)).flatMap(notesOfAll),
   ]);
-}
-
-/** What the passage says about these stages. Undefined if that is nothing. */
-export function passageAt(
-  passage: Passage | undefined,
-  places: readonly StagePlace[],
-): Passage | undefined {
-  const notes = places
-    .flatMap((it) => notesAt(passage, it).map((text) => noteOf(it, text)));
-  return notes.length > 0 ? new Set(notes) : undefined;
-}
-
-/** True if the sink has all of the record. */
-export function isHeld(notes: readonly string[]): boolean {
-  return notes.includes(hasAll) || notes.includes(hasWhole);
-}
-
-/** True if the sink has a part of the record. */
-export function hasPart(notes: readonly string[]): boolean {
-  return !isHeld(notes) && notes.some((it) => /^(part|lineage) /.test(it));
-}
-
-export function duesOfPassage(
-  passage: Passage,
-  pipeline: CompiledPipeline,
-): Dues {
-  const holders = new Set<string>(), deduped = new Set<string>();
-  const owed: number[] = [];
-  for (const goal of goalsIn(pipeline)) {
-    const { id, index } = goal.stage, notes = notesAt(passage, goal);
-    if (isDedupe(goal) && notes.some((it) => it.startsWith("way "))) {
-      deduped.add(id);
-    } else if (!notes.includes(endedText(goal))) {
-      if (isHeld(notes) && !mayReplace(goal.stage)) continue;
-      if (isHeld(notes)) holders.add(id);
-      owed.push(index);
-    }
-  }
-  const closed = closedExcept(pipeline, owed);
-  const isDone = ({ id, index }: StagePlace["stage"]) =>
-    !owed.includes(index) &&
-    closed.get(id)!.size === new Set(nextStages(pipeline)[index]).size;
-  closed.set(
-    outside,
-    new Set(pipeline.sources.filter(isDone).map((it) => it.id)),
-  );
-  const pathsBy = (read: (note: string, place: StagePlace) => number[]) =>
-    new Map(
-      placesIn(pipeline).map((place) => [
-        place.stage.id,
-        notesAt(passage, place).flatMap((it) => read(it, place)),
-      ]),
-    );
-  return {
-    closed,
-    holders,
-    deduped,
-    taken: pathsBy((note, place) =>
-      note === hasWhole && !isSinkPlace(place)
-        ? [onlyPath]
-        : numberIn(note, "path ")
-    ),
-    unrouted: pathsBy((note) => numberIn(note, "letter ")),
-  };
-}
-
-function numberIn(note: string, start: string): number[] {
-  return note.startsWith(start) ? [Number(note.slice(start.length))] : [];
 }

@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** Writes the passage of a record that is not settled. A branch that has ended is done, whatever has ended it. */
+/** Writes the passage of a record. A branch that has ended is done, whatever has ended it. */
 import {
   haveSameIds,
   isSameSink,
@@ -11,16 +11,16 @@ import type { CompiledPipeline } from "../../topology/types.ts";
 import { Mark, type Receipt } from "../acks/receipts.ts";
 import { aheadOf, type Branch, onlyPath } from "./dues.ts";
 import {
-  endedText,
+  endedNote,
   goalsIn,
-  hasAll,
-  hasSome,
-  hasWhole,
   isDedupe,
-  isHeld,
+  isOfLetterOrPath,
+  Note,
   noteOf,
   notesAt,
+  notesOfAll,
   type Passage,
+  settled,
 } from "./passage.ts";
 import { proofsIn, wasKeptFrom } from "./proofs.ts";
 
@@ -40,34 +40,46 @@ export interface Standing {
 export function passageNow(standing: Standing): Passage | undefined {
   const { pipelines, branches, awaitedAt, receipts, inherited } = standing;
   const { open, holders, again } = aheadOf(branches);
-  const notes = new Set(inherited),
-    { whole, givers } = proofsIn(receipts, again);
-  for (const sink of again) {
-    for (const text of [hasAll, hasWhole]) notes.delete(noteOf(sink, text));
-  }
-  for (const { giver, mark } of receipts) {
-    if (mark === Mark.Part && isSinkPlace(giver)) {
-      notes.add(noteOf(giver, hasSome));
-    }
-  }
-  for (const it of whole) {
-    notes.add(noteOf(it.giver, wholeText(it)));
-  }
+  const { whole, givers } = proofsIn(receipts, again);
+  const withParts = receipts
+    .filter(({ giver, mark }) => mark === Mark.Part && isSinkPlace(giver));
+  const notes = new Set([
+    ...new Set(inherited).difference(notesAt(inherited, again)),
+    ...withParts.map(({ giver }) => noteOf(giver, Note.Some)),
+    ...whole.map(wholeNote),
+  ]);
   const isAmong = (places: readonly StagePlace[], goal: StagePlace) =>
     places.some((it) => haveSameIds(it, goal));
-  for (const goal of pipelines.flatMap(goalsIn)) {
-    if (isAmong(open, goal) || isAmong(awaitedAt, goal)) continue;
-    if (!isAmong(holders, goal)) notes.add(noteOf(goal, endedText(goal)));
-    const hasIt = isHeld(notesAt(notes, goal)) ||
-      givers.some((it) => isSameSink(it, goal)) &&
-        !wasKeptFrom(receipts, goal);
-    if (hasIt && !isDedupe(goal)) notes.add(noteOf(goal, hasAll));
+  const ended = pipelines.flatMap(goalsIn)
+    .filter((goal) => !isAmong([...open, ...holders, ...awaitedAt], goal));
+  for (const goal of ended) {
+    notes.delete(noteOf(goal, isDedupe(goal) ? Note.Awaited : Note.OpenOrder));
+    notes.add(endedNote(goal));
+    const hasAll = givers.some((it) => isSameSink(it, goal)) &&
+      !wasKeptFrom(receipts, goal);
+    if (hasAll) { for (const note of notesOfAll(goal)) notes.add(note); }
   }
-  return notes.size > 0 ? notes : undefined;
+  if (notes.size === 0) return undefined;
+  return notes.union(new Set(awaitedAt.map((it) => noteOf(it, Note.Awaited))));
 }
 
-function wholeText({ giver, mark }: Receipt): string {
-  const isJoin = pathsTo(giver) > 1;
-  if (giver.isUnrouted) return `letter ${isJoin ? mark : onlyPath}`;
-  return isJoin ? `path ${mark}` : hasWhole;
+/** If a settled record comes again, it must not become the same dead letter. */
+export function passageOfSettled(
+  { receipts, inherited }: Pick<Standing, "receipts" | "inherited">,
+): Passage {
+  const notes = [
+    ...inherited?.values().filter(isOfLetterOrPath) ?? [],
+    ...receipts.filter(({ giver, mark }) => giver.isLetter && mark > Mark.Part)
+      .map(wholeNote),
+  ];
+  return settled.union(new Set(notes));
+}
+
+function wholeNote({ giver, mark }: Receipt): string {
+  const path = pathsTo(giver) > 1 ? mark : onlyPath;
+  if (giver.isUnrouted) return noteOf(giver, `letter ${path}`);
+  if (path !== onlyPath || giver.isLetter && isSinkPlace(giver)) {
+    return noteOf(giver, `path ${path}`);
+  }
+  return noteOf(giver, giver.isLetter ? Note.Whole : Note.All);
 }

@@ -1,20 +1,22 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Decides for the records of a new read whether a sink that has one of them may need it again. It may, if an older
- * record can land behind it: one whose parts all come again, or one that takes a changed way to the sink.
+ * Decides for the records of a read whether a sink that has one of them may need it again. It may, if an older record
+ * can land behind it: one whose parts all come again, or one that takes a changed way to the sink.
  */
 import { mayReplace, type StagePlace } from "../../topology/places.ts";
 import {
-  endedText,
-  hasPart,
-  isHeld,
+  endedNote,
+  isKnownTo030,
+  Note,
   noteOf,
   notesAt,
   type Passage,
   type Passages,
+  type Said,
+  saidOf,
 } from "./passage.ts";
+import { stateOf } from "./passage_dues.ts";
 
-/** Keeps the note that a branch has ended only where the sink cannot need the record again. */
 export function inOrder(
   passages: Passages,
   goals: readonly StagePlace[],
@@ -23,18 +25,15 @@ export function inOrder(
     .reduce(inOrderAt, passages);
 }
 
-/** Removes what the passages say about a sink that has got older records again, unless their branches have ended. */
+/** These sinks have got older records again. Nobody knows the keys of the records that are not read yet. */
 export function withoutHolders(
   passages: Passages,
   sinks: readonly StagePlace[],
 ): Passages {
   return mapped(passages, (passage) => {
-    const notes = sinks.flatMap((sink) => {
-      const own = notesAt(passage, sink);
-      const isKept = own.includes(endedText(sink)) || !isHeld(own);
-      return isKept ? [] : own.map((text) => noteOf(sink, text));
-    });
-    return passage.difference(new Set(notes));
+    const holders = sinks
+      .filter((it) => stateOf(it, saidOf(passage, it)) === "holds");
+    return passage.difference(notesAt(passage, holders));
   });
 }
 
@@ -48,23 +47,32 @@ export function mapped(
 }
 
 function inOrderAt(passages: Passages, sink: StagePlace): Passages {
-  const ended = new Set([noteOf(sink, endedText(sink))]);
-  const known = new Map<Passage | undefined, readonly string[]>();
-  const notesOf = (passage: Passage | undefined) =>
-    known.getOrInsertComputed(passage, () => notesAt(passage, sink));
-  const isOwed = (passage: Passage | undefined) =>
-    !isHeld(notesOf(passage)) && !passage?.isSupersetOf(ended);
-  const indexOf = (test: (passage: Passage | undefined) => boolean) => {
-    const index = passages.findIndex(test);
+  const known = new Map<Passage | undefined, Said>();
+  const said = (passage: Passage | undefined) =>
+    known.getOrInsertComputed(passage, () => saidOf(passage, sink));
+  const firstLacking = (test: (said: Said) => boolean) => {
+    const index = passages
+      .findIndex((it) => stateOf(sink, said(it)) === "lacks" && test(said(it)));
     return index < 0 ? passages.length : index;
   };
-  const firstOwed = indexOf(isOwed);
-  const firstPart = indexOf((it) => isOwed(it) && hasPart(notesOf(it)));
-  const ifHeld = (change: (passage: Passage) => Passage) => (it: Passage) =>
-    isHeld(notesOf(it)) ? change(it) : it;
+  const firstOwed = firstLacking(() => true);
+  // A record that has only waited was passed by none with its key.
+  const firstLate = firstLacking((it) => it.hasAny || it.hasEverEnded);
+  const isOpen = new Set([noteOf(sink, Note.OpenOrder)]);
+  const done = (passage: Passage) =>
+    stateOf(sink, said(passage)) === "holds"
+      ? passage.difference(isOpen).add(endedNote(sink))
+      : passage;
+  // Release 0.3.0 would skip the record.
+  const doubted = (passage: Passage) =>
+    said(passage).hasEnded && said(passage).hasAny
+      ? passage.union(isOpen).difference(
+        new Set(notesAt(passage, [sink]).values().filter(isKnownTo030)),
+      )
+      : passage;
   return [
-    ...mapped(passages.slice(0, firstOwed), ifHeld((it) => it.union(ended))),
-    ...passages.slice(firstOwed, firstPart),
-    ...mapped(passages.slice(firstPart), ifHeld((it) => it.difference(ended))),
+    ...mapped(passages.slice(0, firstOwed), done),
+    ...passages.slice(firstOwed, firstLate),
+    ...mapped(passages.slice(firstLate), doubted),
   ];
 }

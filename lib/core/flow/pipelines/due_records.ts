@@ -30,13 +30,11 @@ export function skipTest(
     const key = keys?.(view, i, !isRepair);
     const record = { ...offered(buffer, i), sink: keys && { key } };
     if (dues.some((it) => skipsEdge(it, fromId, giver, record))) return true;
-    if (
-      hasContent(
-        all.movedOf(slots[i]!)?.takenParts.get(settings.id),
-        buffer,
-        i,
-      )
-    ) return true;
+    const parts = all.movedOf(slots[i]!)?.takenParts.get(settings.id);
+    // Only a record since the edit can have landed behind the part.
+    if (hasContent(parts, buffer, i) && !all.resent.has(giver, key)) {
+      return true;
+    }
     if (isRepair) counters.repeated++;
     if (key !== undefined) {
       for (const it of dues) it.resent?.add(giver, key);

@@ -150,8 +150,10 @@ export class PipelineRun implements PipelineScope {
     return this.dues.of(slot);
   }
 
-  /** Each branch, with the slot of its record. None after `close`, which has dropped some. */
-  *openBranches(): Iterable<readonly [slot: number, Branch]> {
+  /** The branches of these records, each with the slot of its record. None after `close`, which has dropped some. */
+  *openBranches(
+    isWanted: (slot: number) => boolean,
+  ): Iterable<readonly [slot: number, Branch]> {
     if (this.#abort.signal.aborted) return;
     for (const stage of this.stages) {
       const slots = new Set(this.#held.slotsAt(stage.settings.index));
@@ -159,7 +161,7 @@ export class PipelineRun implements PipelineScope {
         slots.add(buffer.slots[i]!);
       }
       for (const { slot } of stage.deadLetters.find(everySlot)) slots.add(slot);
-      for (const slot of slots) {
+      for (const slot of slots.values().filter(isWanted)) {
         yield [slot, { place: stage.giver, dues: this.dues.of(slot) }];
       }
     }

@@ -259,7 +259,11 @@ export class Pipelines {
   }
 
   readonly passagesOf: FindPassages = (batches) =>
-    passagesIn(this.#context.tracker, this.#all(), batches);
+    passagesIn(this.#context.tracker, {
+      all: this.#all(),
+      readersOf: ({ ids }) =>
+        this.entriesOf(ids.firstSourceId).map(({ run }) => run),
+    }, batches);
 
   /** Notes that no more records arrive. */
   endIntake(): void {

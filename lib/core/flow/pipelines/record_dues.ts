@@ -7,7 +7,8 @@ import { writerOf } from "../stages/target_keys.ts";
 import { isRepaired } from "./repair_routes.ts";
 import { closedExcept, type Dues } from "../dues/dues.ts";
 import type { PartCounts } from "../dues/edit_dues.ts";
-import { duesOfPassage, type Passage } from "../dues/passage.ts";
+import type { Passage } from "../dues/passage.ts";
+import { duesOfPassage } from "../dues/passage_dues.ts";
 import { ResentKeys } from "../dues/resent_keys.ts";
 
 /** What an edit has given a record. */
@@ -17,6 +18,8 @@ export interface Moved {
   readonly takenParts: PartCounts;
   readonly unroutedParts: PartCounts;
 }
+
+const none: readonly Dues[] = [];
 
 export class RecordDues {
   /** For the records that an edit has brought here. */
@@ -37,23 +40,12 @@ export class RecordDues {
     return this.#moved.size + replays.size + tracker.batches.returned > 0;
   }
 
-  of(slot: number): Dues[] {
-    const { context } = this.#run;
-    const { batch, place } = context.tracker.originOf(slot);
-    const passage = batch.passages?.[place], { repair } = batch.sender;
-    const sinks = chosenSinks(context, slot);
-    const sentOn = context.replays.get(slot)?.sentOn;
-    const made = <T extends object>(
-      from: T | undefined,
-      make: (from: T) => Dues,
-    ) => from && this.#made.getOrInsertComputed(from, () => make(from));
-    return [
-      this.movedOf(slot)?.dues,
-      made(passage, (it) => this.#afterStop(it, batch)),
-      made(sinks, (it) => this.#forSinks(it)),
-      made(repair, (it) => this.#forRepair(it)),
-      made(sentOn, afterFailedCondition),
-    ].filter((it) => it !== undefined);
+  of(slot: number): readonly Dues[] {
+    const { tracker, replays } = this.#run.context,
+      batch = tracker.batchOf(slot);
+    const mayHave = batch.isReturned || this.#moved.has(batch) ||
+      replays.has(slot);
+    return mayHave ? this.#allOf(slot) : none;
   }
 
   movedOf(slot: number): Moved | undefined {
@@ -71,6 +63,25 @@ export class RecordDues {
       if (batch.open === 0) this.#moved.delete(batch);
     }
     if (this.#moved.size === 0) this.resent.clear();
+  }
+
+  #allOf(slot: number): Dues[] {
+    const { context } = this.#run;
+    const { batch, place } = context.tracker.originOf(slot);
+    const passage = batch.passages?.[place], { repair } = batch.sender;
+    const sinks = chosenSinks(context, slot);
+    const sentOn = context.replays.get(slot)?.sentOn;
+    const made = <T extends object>(
+      from: T | undefined,
+      make: (from: T) => Dues,
+    ) => from && this.#made.getOrInsertComputed(from, () => make(from));
+    return [
+      this.movedOf(slot)?.dues,
+      made(passage, (it) => this.#afterStop(it, batch)),
+      made(sinks, (it) => this.#forSinks(it)),
+      made(repair, (it) => this.#forRepair(it)),
+      made(sentOn, afterFailedCondition),
+    ].filter((it) => it !== undefined);
   }
 
   #afterStop(passage: Passage, { resent }: InboundBatch): Dues {

@@ -15,6 +15,7 @@ import { Course } from "../dues/edit_dues.ts";
 import { Numbering } from "../dues/numbering.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
+import type { Moved } from "./record_dues.ts";
 import { type Station, stationsOf } from "./stations.ts";
 
 export interface MovingReader extends Pick<PipelineChange, "befores"> {
@@ -48,6 +49,7 @@ class Move {
   readonly #passed: Set<Station> = new Set();
   /** For each new version, the records that enter it at a source, by slot. */
   readonly #entries: Map<PipelineRun, Map<number, Course>>;
+  readonly #bySlot: Map<number, Station[]> = new Map();
   /** The records that their senders must send again. */
   readonly #rejected: Set<number> = new Set();
   readonly #receipts: Map<
@@ -84,7 +86,7 @@ class Move {
 
   run(): void {
     this.#findPassed();
-    const bySlot = new Map<number, Station[]>();
+    const bySlot = this.#bySlot;
     for (const station of this.#stations) {
       for (const slot of new Set(station.slots)) {
         bySlot.getOrInsertComputed(slot, () => []).push(station);
@@ -199,8 +201,7 @@ class Move {
     stations: readonly Station[],
   ): Course {
     const receipts = this.#receiptsOf(slot);
-    const before = stations.find((it) => it.next === next)?.run.dues
-      .movedOf(slot)?.dues;
+    const before = this.#movedBefore(next, slot)?.dues;
     const branches = stations.flatMap((station) => station.branchesOf(slot));
     const name = this.#numbering.nameOf(
       [entry, next, before],
@@ -215,6 +216,12 @@ class Move {
       const history = { receipts, ahead, closed: before?.closed };
       return new Course(pipeline, edit, history, way);
     });
+  }
+
+  /** What an earlier edit has given the record in this pipeline. */
+  #movedBefore(next: PipelineRun, slot: number): Moved | undefined {
+    return this.#bySlot.get(slot)!.find((it) => it.next === next)?.run.dues
+      .movedOf(slot);
   }
 
   #receiptsOf(slot: number): readonly Receipt[] {
@@ -234,11 +241,12 @@ class Move {
       distinct.map((it) => [it, { ...it.duesBeside(lacking), resent }]),
     );
     for (const [slot, course] of courses) {
-      const receipts = this.#receiptsOf(slot);
+      const receipts = this.#receiptsOf(slot),
+        before = this.#movedBefore(next, slot);
       next.dues.setMoved(slot, {
         dues: dues.get(course)!,
-        takenParts: course.partsOf(receipts, false),
-        unroutedParts: course.partsOf(receipts, true),
+        takenParts: course.partsOf(receipts, false, before?.takenParts),
+        unroutedParts: course.partsOf(receipts, true, before?.unroutedParts),
       });
       for (const giver of course.owedGivers) {
         tracker.receiptWriter.note(giver, [slot], Mark.Owed);

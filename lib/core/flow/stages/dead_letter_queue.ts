@@ -52,6 +52,8 @@ interface Waiting {
 
 export class DeadLetterQueue {
   readonly #stage: StageScope;
+  /** Gives the receipts of records that have failed in the stage. */
+  readonly #calls: Giver;
   /** Gives the receipts of records that have passed the stage. */
   readonly #routes: Giver;
   readonly #waiting: Waiting[] = [];
@@ -68,7 +70,8 @@ export class DeadLetterQueue {
 
   constructor(stage: StageScope) {
     this.#stage = stage;
-    this.#routes = { ...stage.giver, isUnrouted: true };
+    this.#calls = { ...stage.giver, isLetter: true };
+    this.#routes = { ...this.#calls, isUnrouted: true };
   }
 
   /** Number of dead letters that are not stored yet. */
@@ -111,7 +114,7 @@ export class DeadLetterQueue {
     const isUncounted = tried !== undefined && settings.kind !== "relay";
     const sinceMs = buffer.queuedMs;
     const queue = replay ? this.#replayed : this.#waiting;
-    const giver = tried ? this.#stage.giver : this.#routes;
+    const giver = tried ? this.#calls : this.#routes;
     const mark = markOf(buffer, i);
     queue.push({
       slot,
@@ -174,7 +177,7 @@ export class DeadLetterQueue {
     failure: Failure,
   ): void {
     this.#noteFailed(slot, failure);
-    this.#noteStored({ slot, mark, deadLetter, giver: this.#stage.giver });
+    this.#noteStored({ slot, mark, deadLetter, giver: this.#calls });
     this.#stage.run.settle(Uint32Array.of(slot));
   }
 

@@ -4,8 +4,11 @@ import {
   Outcome,
 } from "../../../../../lib/core/flow/acks/inbound_batch.ts";
 import { ReadTrail } from "../../../../../lib/core/flow/acks/read_trail.ts";
-import { duesOfPassage } from "../../../../../lib/core/flow/dues/passage.ts";
-import { passageNow } from "../../../../../lib/core/flow/dues/passage_now.ts";
+import { duesOfPassage } from "../../../../../lib/core/flow/dues/passage_dues.ts";
+import {
+  passageNow,
+  passageOfSettled,
+} from "../../../../../lib/core/flow/dues/passage_now.ts";
 import { placesIn } from "../../../../../lib/core/topology/places.ts";
 import { pipelineOf } from "../../../../fixtures/flow/path_pipelines.ts";
 
@@ -50,6 +53,7 @@ class Read {
       passageNow({ ...standing, pipelines: [pipeline] }),
     );
     if (branches.length === 0) {
+      this.#passages.set(batch, passageOfSettled(standing));
       batch.outcomes[0] = Outcome.Accepted;
       this.trail.acked(batch, false);
     }

@@ -47,3 +47,21 @@ Deno.test("a sink that has all records keeps them from its transform, although i
   shop.apply("in mask book, mask check mail");
   shop.assertEnd({ book: "A B", check: "a b", mail: "a b" });
 });
+
+Deno.test("a record that stays at an edit keeps its second equal part", () => {
+  const shop = new Shop(["check b", "mail"]);
+  shop.apply("in split check book, in out=mail");
+  shop.send("aba");
+  shop.apply("in split check book, in out=audit");
+  shop.assertEnd({ book: "a b a" });
+});
+
+Deno.test("a record that has started again, and then stays, still skips its confirmed part", () => {
+  const shop = new Shop(["book b"]);
+  shop.apply("in split book");
+  shop.send("ab");
+  shop.away = ["check"];
+  shop.apply("in check split book");
+  shop.apply("in check split book, in mail:z");
+  shop.assertEnd({ book: "a b" });
+});

@@ -46,3 +46,21 @@ for (const away of ["mail b1", "check b1"]) {
     shop.assertEnd({ mail: "b1 a1 b1" });
   });
 }
+
+Deno.test("a confirmed part follows an older record with its key", () => {
+  const shop = new Shop(["audit"], { keyOf: (it) => it[1], replaces: "stage" });
+  shop.apply("in words book:b, words mail, in audit");
+  shop.send("a1 b1+c2 b3+c3");
+  shop.apply("in words book, words mail, in audit");
+  shop.assertEnd({ book: "b1 b3 a1 b1 c2 c3" });
+});
+
+Deno.test("a dead letter does not follow an older record with its key", () => {
+  const shop = new Shop(["book"], { replaces: "stage" });
+  shop.refused = ["mail b"];
+  shop.apply("in book, in mail:b");
+  shop.send("a b");
+  shop.refused = [];
+  shop.apply("in book, in mail");
+  shop.assertEnd({ mail: "a" });
+});
