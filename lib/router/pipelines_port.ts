@@ -9,6 +9,7 @@ import type { PulledStages } from "../core/pull/pulled_stages.ts";
 import type { PullSupervisor } from "../core/pull/pull_supervisor.ts";
 import type { StateDirectory } from "./service_directory.ts";
 import type { State } from "../core/cluster/state/state.ts";
+import { clusterKinds } from "../core/net/access/checkpoint_kinds.ts";
 import { noteReportArrival } from "./hosting/stages/copy_reports.ts";
 import { rewoundSource } from "./hosting/stages/rewind_requests.ts";
 
@@ -36,6 +37,7 @@ export function pipelinesPort(
     if (state.restoredAt !== restoredAt) pulls.restored();
     restoredAt = state.restoredAt;
     for (const source of hosted.sources()) source.forgetRetries();
+    keys.followEras();
     flow.positionsChanged();
   };
   return {
@@ -75,6 +77,7 @@ export function pipelinesPort(
     checkpointSaved: (serviceId) => {
       // A router that catches up by a snapshot can learn of a restore only from its checkpoint.
       if (state.restoredAt !== restoredAt) positionsChanged();
+      if (serviceId.startsWith(clusterKinds.eras.prefix)) keys.followEras();
       noteReportArrival(state, serviceId);
       pulls.checkpointSaved(serviceId);
       const sourceId = rewoundSource(serviceId);

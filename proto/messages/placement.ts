@@ -235,6 +235,11 @@ export interface GetKeysRequest {
   createdAtMs: number;
   /** Id of the stage. */
   stageId: string;
+  /**
+   * Without this, the caller gets no keys of a stage that has had a reset or a
+   * restore.
+   */
+  knowsEras?: boolean | undefined;
 }
 
 /** Keys of a dedupe stage. */
@@ -275,6 +280,8 @@ export interface ClaimKeysRequest {
    * remembers them, and ignores `digests`.
    */
   arrived?: ArrivedKeys | undefined;
+  /** As in GetKeysRequest. */
+  knowsEras?: boolean | undefined;
 }
 
 /** The latest keys of a router. */

@@ -145,6 +145,24 @@ export const dedupeMutants: readonly Mutant[] = [
     "a restore forgets",
   ),
   {
+    name: "dedupe leaves its forgotten keys to the last release",
+    job: "update/dedupe_way_back",
+    edits: [{
+      file: "lib/router/hosting/stages/dedupe_files.ts",
+      from: "!this.hasEras(stage) && ",
+      to: "",
+    }],
+  },
+  {
+    name: "dedupe gives its forgotten keys to a router of the last release",
+    job: "update/dedupe_way_back",
+    edits: [{
+      file: "lib/router/hosting/placement/key_exchange.ts",
+      from: "!stage.knowsEras && ",
+      to: "false && ",
+    }],
+  },
+  {
     name: "dedupe loses its eras in a restore",
     job: "integration/dedupe/resets_cluster",
     edits: [{

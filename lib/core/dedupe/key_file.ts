@@ -38,7 +38,7 @@ export class KeyFile implements KeyMemory {
   table: KeyTable;
   /** Called with the number of the newest keys that `save` has found in the table. */
   onSaved: (added: number) => void = () => {};
-  readonly #path: string;
+  #path: string;
   readonly #clock: FileClock;
   /** Undefined if the whole file must be written. */
   #file: Deno.FsFile | undefined;
@@ -113,6 +113,11 @@ export class KeyFile implements KeyMemory {
     const unsaved = this.table.added - this.#addedBefore;
     this.table.shift(sinceMs, byMs, this.#ownKeys + unsaved);
     this.#storeAll();
+  }
+
+  /** Call it after the file has been renamed. */
+  movedTo(path: string): void {
+    this.#path = path;
   }
 
   /** Later keys are kept in memory only. Idempotent. */

@@ -126,8 +126,9 @@ export class KeyExchange {
     if (clock.monotonicMs() >= refetchAtMs) void this.fetchFrom([stage.nodeId]);
   }
 
-  /** The keys of a stage, for another router. */
+  /** The keys of a stage, for another router. A router of the last release would count the forgotten ones too. */
   tableOf(stage: GetKeysRequest): KeyTable | undefined {
+    if (!stage.knowsEras && this.#parts.files.hasEras(stage)) return undefined;
     return this.#presentFile(stage)?.table;
   }
 
@@ -218,7 +219,7 @@ export class KeyExchange {
   ): AsyncGenerator<Uint8Array> {
     const silence = new AbortController();
     const wait = () => setTimeout(() => silence.abort(), keysSilenceMs);
-    const request = { pipelineId, createdAtMs, stageId };
+    const request = { pipelineId, createdAtMs, stageId, knowsEras: true };
     let timer = wait();
     try {
       const parts = this.#parts.peers.stream(

@@ -53,7 +53,7 @@ export class OtherKeys implements OtherKeysPort {
     const { nodeId, replicated: { state } } = this.#parts;
     this.#requireRegistered(nodeId);
     const { createdAtMs = 0 } = state.pipelines.get(question.pipelineId) ?? {};
-    const request = { ...question, createdAtMs, nodeId };
+    const request = { ...question, createdAtMs, nodeId, knowsEras: true };
     const others = state.nodes.list().filter((node) => node.nodeId !== nodeId);
     return await Promise.all(
       others.map((other) => this.#askRouter(other.nodeId, request)),

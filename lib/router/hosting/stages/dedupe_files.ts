@@ -1,6 +1,9 @@
 /**
  * The folder `dedupe` of a data directory, with one file of keys for each stage. All versions of a stage share
  * its file. A pipeline that is deleted and created again starts without keys.
+ *
+ * The file of a stage with eras has another name. A router of the last release would count its forgotten keys, and drop
+ * wanted records. Under that name, it deletes the file instead.
  */
 import { hash } from "node:crypto";
 import type { GetKeysRequest } from "../../../../proto/messages/placement.ts";
@@ -60,11 +63,12 @@ export class DedupeFiles implements KeyPort {
   /** The stage gets the keys of all routers, so it has room for `max_keys` of each. */
   memoryOf(pipelineId: string, stageId: string, each: KeyLimits): KeyFile {
     const { createdAtMs = 0 } = this.#state.pipelines.get(pipelineId) ?? {};
-    const name = nameOf(pipelineId, createdAtMs, stageId);
+    const stage = { pipelineId, createdAtMs, stageId };
+    const name = this.#nameOf(stage);
     const keysMax = Math.min(each.keysMax * this.#routers(), dedupeKeysMax);
     const limits = { withinMs: each.withinMs, keysMax };
     const file = this.#files.get(name) ??
-      this.#open(name, { pipelineId, createdAtMs, stageId }, limits);
+      this.#open(name, stage, limits);
     file.table.limits = limits;
     return file;
   }
@@ -72,6 +76,12 @@ export class DedupeFiles implements KeyPort {
   erasOf(pipelineId: string, stageId: string): () => readonly KeyEra[] {
     const key = erasKey(pipelineId, stageId);
     return () => erasIn(this.#state, key);
+  }
+
+  /** True from the moment at which a reset or a restore plans the stage's first era. */
+  hasEras({ pipelineId, stageId }: GetKeysRequest): boolean {
+    const key = erasKey(pipelineId, stageId);
+    return this.#state.checkpoints.get(key) !== undefined;
   }
 
   lastNumber(): number {
@@ -95,8 +105,34 @@ export class DedupeFiles implements KeyPort {
     }
   }
 
+  /** Renames the files of stages that have got eras. */
+  followEras(): void {
+    if (this.#files.size === 0) return;
+    for (const pipeline of this.#state.pipelines.list()) {
+      for (const stage of stagesOf(pipeline)) this.#nameOf(stage);
+    }
+  }
+
   close(): void {
     for (const file of this.#files.values()) file?.close();
+  }
+
+  /** Also gives the stage's file this name. */
+  #nameOf(stage: GetKeysRequest): string {
+    const [plain, withEras] = namesOf(stage);
+    // After a crash, the state can be older than the folder.
+    if (!this.hasEras(stage) && !this.#files.has(withEras)) return plain;
+    if (!this.#files.has(plain)) return withEras;
+    const file = this.#files.get(plain), path = `${this.#folder}/${withEras}`;
+    this.#files.get(withEras)?.close();
+    this.#files.delete(plain);
+    this.#files.set(withEras, file);
+    unlessMissing(
+      path,
+      () => Deno.renameSync(`${this.#folder}/${plain}`, path),
+    );
+    file?.movedTo(path);
+    return withEras;
   }
 
   #open(name: string, stage: GetKeysRequest, limits: KeyLimits): KeyFile {
@@ -108,9 +144,27 @@ export class DedupeFiles implements KeyPort {
   }
 }
 
-function fileNames({ pipelineId, createdAtMs, config }: Pipeline): string[] {
-  return dedupeStagesIn(config)
-    .map((stageId) => nameOf(pipelineId, createdAtMs, stageId));
+function stagesOf(
+  { pipelineId, createdAtMs, config }: Pipeline,
+): GetKeysRequest[] {
+  return dedupeStagesIn(config).map((stageId) => ({
+    pipelineId,
+    createdAtMs,
+    stageId,
+  }));
+}
+
+function fileNames(pipeline: Pipeline): string[] {
+  return stagesOf(pipeline).flatMap(namesOf);
+}
+
+function namesOf(
+  { pipelineId, createdAtMs, stageId }: GetKeysRequest,
+): [plain: string, withEras: string] {
+  return [
+    nameOf(pipelineId, createdAtMs, stageId),
+    nameOf(pipelineId, createdAtMs, `${stageId}/eras`),
+  ];
 }
 
 function nameOf(...parts: [string, createdAtMs: number, string]): string {

@@ -9,7 +9,8 @@ const digest = (n: number) => ({ a: n, b: 1, c: 2, d: 3 });
 
 /** One run of a router. */
 function start(folder: string) {
-  const files = new DedupeFiles(folder, { pipelines: new Map() }, () => 1);
+  const state = { pipelines: new Map(), checkpoints: new Map() };
+  const files = new DedupeFiles(folder, state, () => 1);
   const memory = () =>
     files.memoryOf("p", "new", { withinMs: dayMs, keysMax: 100 });
   return {
