@@ -24,7 +24,7 @@ Deno.test("a planned era begins with its reset, also if the router that has plan
   const reset = async (sourceId: string) => {
     await commitOffsets(replicated, [{ sourceId, partition: 0, offset: 1n }]);
     await replicated.change("reset", { resetOffsets: { sourceId } });
-    return state.latestReset(sourceId);
+    return state.position(sourceId, 0)!.epoch;
   };
   await reset("api");
   await Promise.all([plan("api"), plan("file")]);
