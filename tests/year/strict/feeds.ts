@@ -7,7 +7,7 @@ import { outcomesIn } from "../../../clients/push_error.ts";
 import { Channel } from "../../../lib/core/net/channel.ts";
 import { pushService } from "../../../proto/services.ts";
 import { on } from "../../fixtures/routers/chains.ts";
-import type { Order, Row } from "./ledger.ts";
+import type { Order, Row } from "./orders.ts";
 import type { SourceName } from "./plan.ts";
 import { onFreePort } from "./services.ts";
 
@@ -54,13 +54,13 @@ export const feeds: Readonly<Record<SourceName, Opener>> = {
   calls: callFeed,
   numbers: numberFeed,
   pulled: pulledFeed,
+  polled: polledFeed,
   file: fileFeed,
   webhook: webhookFeed,
 };
 
-/** A duplicate has the idempotency key of its first record, and other content. */
-function keyOf({ id }: Row): string {
-  return `order-${id}`;
+function keyOf({ ticket }: Row): string {
+  return `order-${ticket}`;
 }
 
 function contentOf(row: Row): { key: Uint8Array; payload: Uint8Array } {
@@ -103,7 +103,8 @@ async function clientFeed(
       for (const [at, { status }] of outcomes.entries()) {
         const order = orders[at]!;
         order.isAcked = status !== AckStatus.Rejected;
-        if (!order.isAcked) rejected.set(order, again.shift()!);
+        if (order.isAcked) rejected.delete(order);
+        else rejected.set(order, again.shift()!);
       }
       const refusal = outcomes.find((it) => it.status === AckStatus.Rejected);
       if (refusal) throw new Error(refusal.error);
@@ -194,6 +195,27 @@ async function pulledFeed({ orders, stack }: FeedParts): Promise<Feed> {
   };
 }
 
+/** A function polls an API. Its records have no identity that outlasts a reset. */
+function polledFeed({ orders, stack }: FeedParts): Feed {
+  const api = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    ({ url }) => {
+      const after = Number(new URL(url).searchParams.get("after"));
+      return Response.json(orders.slice(after).map(({ row }) => row));
+    },
+  );
+  const host = `127.0.0.1:${stack.use(api).addr.port}`;
+  const code = `export default async (after = 0) => {
+    const rows = await (await fetch("http://${host}/?after=" + after)).json();
+    const records = rows.map((json) => ({ key: json.key, json }));
+    return { records, cursor: after + rows.length };
+  }`;
+  return {
+    stage: () => ({ function: { every: "1s", hosts: [host], code } }),
+    attempt: () => Promise.resolve(),
+  };
+}
+
 function fileFeed({ name, folder }: FeedParts): Feed {
   const path = `${name}.jsonl`;
   writeFileSync(`${folder}/${path}`, "");
@@ -213,7 +235,7 @@ function webhookFeed({ name, hooks, door }: FeedParts): Feed {
     async attempt(orders, signal) {
       const response = await fetch(`http://${hooks[door()]}/`, {
         method: "POST",
-        headers: { "idempotency-key": `request-${orders[0]!.row.n}` },
+        headers: { "idempotency-key": `request-${orders[0]!.row.ticket}` },
         body: linesOf(orders),
         signal,
       });

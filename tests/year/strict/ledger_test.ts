@@ -23,6 +23,34 @@ Deno.test("the strict ledger allows a repeat after a kill only for a record that
   }
 });
 
+Deno.test("the strict ledger requires each order since the backup again after a restore", () => {
+  const ledger = settled();
+  ledger.backedUp(storedAfterMs);
+  ledger.arrived("a", ledger.wave(1)[0]!.row);
+  ledger.restored();
+  assertEquals(ledger.owed(["a"]), ["2.0 at a 1 times, not 2 to 2"]);
+  ledger.reset();
+  assertEquals(ledger.owed(["a"]).length, 2);
+});
+
+Deno.test("the strict ledger finds an old value, and allows the repeat that mends it", () => {
+  const ledger = new Ledger({
+    source: "pulled",
+    ways: ["condition", "replace"],
+    sinks: 1,
+    trouble: "quick",
+  });
+  const rows = ledger.wave(7).map(({ row }) => row);
+  for (const row of rows.filter((it) => !it.isLocal)) ledger.arrived("a", row);
+  ledger.filterMended(0);
+  ledger.arrived("a", rows[3]!);
+  assertEquals(ledger.oldValues(["a"]), ["key k0-1 at a ends with 4, not 7"]);
+  ledger.arrived("a", rows[6]!);
+  assertEquals([...ledger.oldValues(["a"]), ...ledger.faults()], []);
+  ledger.arrived("a", rows[5]!);
+  assertMatch(ledger.faults().join(), /came again \(1\): 6.0/);
+});
+
 Deno.test("the strict ledger finds a duplicate, a late record and a missing one", () => {
   const ledger = settled();
   const [second, third, fourth, fifth, duplicate] = ledger.wave(4);

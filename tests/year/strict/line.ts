@@ -1,23 +1,27 @@
 /** A source with its pipelines and sinks. It takes its steps under load, and checks the rules after each. */
-import { setTimeout } from "node:timers/promises";
-import type { Pipeline } from "@conveyor/grpc";
-import { Code, hasCode, messageOf } from "../../../lib/base/errors.ts";
-import { type Feed, feeds } from "./feeds.ts";
-import { Ledger, listed, type Order, type Row } from "./ledger.ts";
-import { type Editions, idOf, pipelineOf } from "./pipelines.ts";
+import { messageOf } from "../../../lib/base/errors.ts";
+import { feeds } from "./feeds.ts";
+import { Ledger, listed, reachesAll } from "./ledger.ts";
+import { Operator } from "./operator.ts";
+import { firstSink, type Order, type Row } from "./orders.ts";
+import type { Editions } from "./pipelines.ts";
 import type { Place } from "./place.ts";
 import {
   firstState,
+  hasOwnKeys,
   isPossible,
   isPushed,
-  isRead,
+  isSplit,
   type LinePlan,
   type LineStep,
   stateAfter,
 } from "./plan.ts";
+import { Producer } from "./producer.ts";
 import { Services, slowRecordMs } from "./services.ts";
 
 const ordersOfWave = 6;
+/** They have 2 to 81 parts. */
+const longOrders = 80;
 /** Longer than the 10 s after which a router moves the records of an old version. */
 const longPauseMs = 11_000;
 /** A sink that gets nothing for so long stands still. */
@@ -27,11 +31,6 @@ const quietMs = 500;
 const logDelayMs = 5_000;
 /** The real time in which a stalled router gives up a connection and logs that. */
 const lostConnectionMs = 60_000;
-const noAnswerCodes: readonly Code[] = [
-  Code.Unavailable,
-  Code.DeadlineExceeded,
-];
-const attemptPauseMs = 250;
 const callerTimeoutMs = 400;
 
 export class Line {
@@ -40,18 +39,9 @@ export class Line {
   readonly ledger: Ledger;
   readonly services: Services;
   readonly #place: Place;
-  readonly #closed = new AbortController();
-  readonly #editions: Editions = {
-    source: 0,
-    buffer: 0,
-    dedupe: 0,
-    transform: 0,
-    condition: 0,
-    sink: 0,
-    name: 0,
-  };
   readonly #letters: Row[] = [];
-  #feed!: Feed;
+  #producer!: Producer;
+  #operator!: Operator;
   #state = firstState;
   /** True if the next wave has a record that blocks. */
   #needsPoison = false;
@@ -63,20 +53,20 @@ export class Line {
     this.plan = plan;
     this.#place = place;
     this.ledger = new Ledger(plan);
-    this.services = new Services(this.ledger);
+    this.services = new Services(this.ledger, plan);
   }
 
   /** The entries of `--local-services`. */
   get localServices(): string[] {
     const served = this.services.urls.entries().map(([name, url]) => {
-      const type = name === "split" ? "transform" : "sink";
+      const type = { split: "transform", lookup: "lookup" }[name] ?? "sink";
       return `${this.name}-${name}=${type}@${new URL(url).host}`;
     });
     return isPushed(this.plan) ? [`${this.name}=source`, ...served] : [];
   }
 
   get pipelineIds(): string[] {
-    return this.#readers.map(({ name }) => idOf(name, this.#editions.name));
+    return this.#operator.pipelineIds;
   }
 
   get isPaused(): boolean {
@@ -85,14 +75,28 @@ export class Line {
 
   /** Delivers a first wave. The trouble begins after it. */
   async start(stack: AsyncDisposableStack): Promise<void> {
-    this.#feed = await feeds[this.plan.source]({
+    const feed = await feeds[this.plan.source]({
       ...this.#place.doorsOf(this.name),
       name: this.name,
       orders: this.ledger.orders,
       stack,
     });
-    stack.defer(() => this.#closed.abort());
-    await this.#unlessStuck(this.#apply());
+    const closed = new AbortController(), { signal } = closed;
+    stack.defer(() => closed.abort());
+    const onRefusal = (error: unknown) =>
+      void (this.#lastRefusal = messageOf(error));
+    this.#producer = new Producer(feed, this.plan, signal, onRefusal);
+    this.#operator = new Operator({
+      name: this.name,
+      features: this.plan,
+      place: this.#place,
+      ledger: this.ledger,
+      urls: this.services.urls,
+      feed,
+      signal,
+      onRefusal,
+    });
+    await this.#unlessStuck(this.#operator.apply());
     this.send();
     await this.#deliverAll();
     this.#beginTrouble();
@@ -121,9 +125,11 @@ export class Line {
     const orders = this.ledger.wave(count);
     if (this.#needsPoison) {
       this.#needsPoison = false;
-      this.services.poison = orders.slice(1).find((it) => !it.row.isLocal)!.row;
+      const { row } = orders.slice(1).find(reachesAll)!;
+      // The sink takes the part before it, and so has the order only in part.
+      this.services.poison = isSplit(this.plan) ? { ...row, part: 1 } : row;
     }
-    void this.#pump(orders);
+    void this.#producer.pump(orders);
   }
 
   async check(): Promise<void> {
@@ -157,12 +163,6 @@ export class Line {
     await this.check();
   }
 
-  get #readers(): { name: string; sinks: readonly string[] }[] {
-    const first = { name: this.name, sinks: this.ledger.ownSinks };
-    const second = { name: `${this.name}-other`, sinks: ["other"] };
-    return this.plan.ways.includes("shared") ? [first, second] : [first];
-  }
-
   get #healthySinks(): readonly string[] {
     const { sinks, lastSink } = this.ledger;
     const { trouble, poison } = this.services;
@@ -180,30 +180,53 @@ export class Line {
   }
 
   #work(step: LineStep): Promise<unknown> {
-    const { admin } = this.#place;
+    const { ledger } = this, operator = this.#operator;
+    const { nowMs } = this.#place.time;
     switch (step) {
       case "pause":
-        return this.#pause();
+        return operator.pause();
       case "long-pause":
         return this.#pauseForLong();
       case "resume":
-        return this.#insist(() => admin.enablePipelines(this.pipelineIds));
+        return operator.resume();
       case "rename":
-        this.#editions.name++;
-        return this.#apply(true);
+        return operator.edit("name");
+      case "edit-dedupe":
+      case "edit-transform":
+      case "edit-condition":
+        return this.#changeWay(() => operator.edit(editedPart(step)));
+      case "edit-source":
+      case "edit-buffer":
+      case "edit-sink":
+        return operator.edit(editedPart(step));
+      case "mend-filter":
+        return this.#changeWay(() => {
+          ledger.filterMended(nowMs);
+          return operator.mendFilter();
+        });
       case "mend":
-        return this.#mend();
+        return this.#withoutTrouble(() => Promise.resolve());
       case "set-aside":
         return this.#setAside();
       case "replay":
-        return this.#insist(() => this.#replay());
+        for (const row of this.#letters.splice(0)) ledger.replayed(row);
+        return operator.replay();
+      case "reset":
+        return operator.reset(() => ledger.reset());
       case "reset-only":
-        return this.#insist(() => this.#resetOnly());
+        return operator
+          .reset(() => ledger.resetOnly(firstSink, nowMs), firstSink);
+      case "long-orders":
+        void this.#producer.pump(ledger.wave(longOrders, (at) => at + 2));
+        return Promise.resolve();
+      case "resend":
+        return this.#withoutTrouble(() => this.#resend());
+      case "import-again":
+        return this.#withoutTrouble(() => this.#importAgain());
+      case "amend":
+        return this.#withoutTrouble(() => this.#amend());
       case "retry":
         return this.#retry();
-      default:
-        this.#editions[step.slice("edit-".length) as keyof Editions]++;
-        return this.#apply();
     }
   }
 
@@ -217,61 +240,22 @@ export class Line {
     await work;
   }
 
-  async #apply(isRename = false): Promise<void> {
-    const isLocal = this.#place.name === "sidecar";
-    const pipelines = this.#readers.map((reader) =>
-      pipelineOf({
-        ...reader,
-        features: this.plan,
-        editions: this.#editions,
-        source: this.#feed.stage(this.#editions.source),
-        serviceOf: (name) =>
-          isLocal
-            ? `${this.name}-${name}`
-            : { url: this.services.urls.get(name) },
-        enabled: !this.#state.isPaused,
-        isRename,
-      }) as Pipeline
-    );
-    const { admin } = this.#place;
-    await this.#insist(() => admin.applyAll(pipelines, { onWarning() {} }));
-  }
-
-  /** An operator repeats a command while a busy cluster gives no answer. An earlier attempt can still win. */
-  async #insist(command: () => Promise<unknown>): Promise<void> {
-    const codes = [...noAnswerCodes];
-    while (!this.#closed.signal.aborted) {
-      try {
-        return void await command();
-      } catch (error) {
-        if (!hasCode(error, ...codes)) throw error;
-        codes.push(Code.Aborted, Code.AlreadyExists);
-        this.#refused(error);
-        this.ledger.diary.note("no answer", messageOf(error));
-      }
-      await setTimeout(attemptPauseMs);
-    }
-  }
-
-  #pause(): Promise<void> {
-    const { admin } = this.#place;
-    return this.#insist(() => admin.disablePipelines(this.pipelineIds));
-  }
-
   /** A slow sink gets a backlog that outlasts the pause. */
   async #pauseForLong(): Promise<void> {
     if (this.plan.trouble === "slow") {
       this.send(longPauseMs / slowRecordMs + ordersOfWave);
       await this.load();
     }
-    await this.#pause();
+    await this.#operator.pause();
     await this.#place.time.pass(longPauseMs);
   }
 
-  async #mend(): Promise<void> {
+  /** The sinks get all that they lack, before `work` begins. */
+  async #withoutTrouble(work: () => Promise<void>): Promise<void> {
     this.#endTrouble();
     if (this.#state.isPaused) await this.#place.time.pass(2 * quietMs);
     else await this.#deliverAll();
+    await work();
     this.#beginTrouble();
   }
 
@@ -287,48 +271,83 @@ export class Line {
   }
 
   async #setAside(): Promise<void> {
-    const { admin, letters, time } = this.#place;
-    const pipelineId = this.pipelineIds[0]!;
-    let name: string | undefined;
-    const isAside = await time.within(standstillMs, async () => {
-      await time.pass(0);
-      const { open } = await admin.problems({ pipelineId })
-        .catch((error) => this.#refused(error) || { open: [] });
-      const blocked = open.find(({ kind }) => kind === "record_blocked");
-      // The problem can be older than the last step.
-      name = blocked?.subject ?? name;
-      return name !== undefined &&
-        await letters.setAside(pipelineId, name).then(() => true, (error) => {
-          // The dead letter may be stored, and the next attempt then stores another.
-          if (hasCode(error, ...noAnswerCodes)) {
-            this.ledger.diary.note("no answer", messageOf(error));
-            this.ledger.unanswered(this.ledger.lastSink, this.services.poison!);
-          }
-          return this.#refused(error);
-        });
-    });
+    const { ledger } = this, poison = this.services.poison!;
+    // Without an answer, the dead letter may be stored, and the next attempt then stores another.
+    const isAside = await this.#operator.setAside(
+      standstillMs,
+      () => ledger.unanswered(ledger.lastSink, [poison]),
+    );
     if (!isAside) throw this.#standstill("No record can be set aside", ["-"]);
-    this.#letters.push(this.services.poison!);
-    this.ledger.setAside(this.services.poison!);
+    this.#letters.push(poison);
+    ledger.setAside(poison);
     this.#endTrouble();
   }
 
-  async #replay(): Promise<void> {
-    for (const row of this.#letters.splice(0)) this.ledger.replayed(row);
-    const { letters } = this.#place;
-    for (const { nodeId } of await letters.holders()) {
-      const selection = { pipelineId: this.pipelineIds[0]!, nodeId };
-      await Array.fromAsync(letters.replay(selection, { force: true }));
-    }
+  /** An edit reaches a sidecar and the other routers a moment later. So the next wave can meet the old way too. */
+  async #changeWay(edit: () => Promise<void>): Promise<void> {
+    const wave = this.ledger.wave(ordersOfWave);
+    this.ledger.wayChanged(this.#place.time.nowMs);
+    await edit();
+    void this.#producer.pump(wave);
+    await this.check();
   }
 
-  async #resetOnly(): Promise<void> {
-    const { offsets, time } = this.#place;
-    const id = (name: string) => idOf(name, this.#editions.name);
-    this.ledger.reset("a", time.nowMs);
-    await offsets.resetToStart(`${id(this.name)}/${id("in")}`, {
-      only: [id("a")],
-    });
+  /** Sends a wave again after its ack. If the producer can leave, a retry has fetched that ack. */
+  async #resend(): Promise<void> {
+    const orders = hasOwnKeys(this.plan)
+      ? await this.#abandonWave()
+      : this.ledger.wave(ordersOfWave);
+    void this.#producer.pump(orders);
+    await this.#deliverAll();
+    this.#sendAgain(orders);
+  }
+
+  /** A user stops an import, edits the pipeline, and imports the same orders again. */
+  async #importAgain(): Promise<void> {
+    const orders = await this.#abandonWave();
+    await this.#operator.edit("sink");
+    await this.#place.time.pass(quietMs);
+    this.#sendAgain(orders);
+  }
+
+  #sendAgain(orders: readonly Order[]): void {
+    this.ledger.resent(orders);
+    void this.#producer.pump(orders);
+  }
+
+  /** The caller leaves while its wave is in flight. Resolves when the sinks have the wave. */
+  async #abandonWave(): Promise<Order[]> {
+    const leave = new AbortController();
+    const { orders, release } = await this.#holdWave(leave.signal);
+    leave.abort();
+    await this.#place.time.pass(quietMs);
+    release();
+    await this.check();
+    return orders;
+  }
+
+  /** While a wave is in flight, other payloads come under its idempotency keys. */
+  async #amend(): Promise<void> {
+    const { orders, release } = await this.#holdWave();
+    void this.#producer.pump(this.ledger.amendments(orders));
+    await this.#place.time.pass(quietMs);
+    release();
+    await this.#deliverAll();
+  }
+
+  /** Sends a wave, and resolves when it waits at the gate of a sink. */
+  async #holdWave(
+    leave?: AbortSignal,
+  ): Promise<{ orders: Order[]; release: () => void }> {
+    const { promise, resolve: release } = Promise.withResolvers<void>();
+    this.services.gate = promise;
+    const orders = this.ledger.wave(ordersOfWave), { n } = orders[0]!.row;
+    void this.#producer.pump(orders, leave);
+    await this.#await(
+      "A healthy sink waits",
+      () => this.services.reached < n ? [`${n}`] : [],
+    );
+    return { orders, release };
   }
 
   /** The second attempt finds its records in flight. The third finds them settled, if no sink is stuck. */
@@ -337,40 +356,21 @@ export class Line {
     this.services.gate = gate.promise;
     const orders = this.ledger.wave(ordersOfWave);
     for (let count = 0; count < 2; count++) {
-      await this.#attempt(orders, AbortSignal.timeout(callerTimeoutMs));
+      await this.#producer.attempt(
+        orders,
+        AbortSignal.timeout(callerTimeoutMs),
+      );
     }
     await this.#place.time.pass(quietMs);
     gate.resolve();
     await this.#place.time.pass(quietMs);
-    void this.#pump(orders);
-  }
-
-  async #pump(orders: readonly Order[]): Promise<void> {
-    const { signal } = this.#closed;
-    await this.#attempt(orders, signal);
-    while (!signal.aborted && orders.some((it) => !it.isAcked)) {
-      await setTimeout(attemptPauseMs);
-      await this.#attempt(orders, signal);
-    }
-  }
-
-  async #attempt(orders: readonly Order[], signal: AbortSignal): Promise<void> {
-    const open = isRead(this.plan)
-      ? orders
-      : orders.filter((it) => !it.isAcked);
-    if (open.length === 0) return;
-    await this.#feed.attempt(open, signal)
-      .catch((error) => this.#refused(error));
-  }
-
-  #refused(error: unknown): false {
-    this.#lastRefusal = messageOf(error);
-    return false;
+    void this.#producer.pump(orders);
   }
 
   async #deliver(sinks: readonly string[]): Promise<void> {
     if (this.#state.isPaused) return;
     await this.#await("A healthy sink waits", () => this.ledger.owed(sinks));
+    await this.#await("An old value wins", () => this.ledger.oldValues(sinks));
   }
 
   async #deliverAll(): Promise<void> {
@@ -431,4 +431,8 @@ export class Line {
       }
     }
   }
+}
+
+function editedPart(step: `edit-${keyof Editions}`): keyof Editions {
+  return step.slice("edit-".length) as keyof Editions;
 }

@@ -40,7 +40,7 @@ export interface SeasonSize {
   readonly siteSteps: number;
 }
 
-export const fullSeason: SeasonSize = { lines: 12, stretch: 3, siteSteps: 3 };
+export const fullSeason: SeasonSize = { lines: 12, stretch: 3, siteSteps: 4 };
 
 export const allPairs: ReadonlySet<string> = new Set(
   places.flatMap((place) =>

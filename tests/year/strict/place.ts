@@ -1,6 +1,7 @@
 /** The processes of a season, and the operator's clients. */
 import {
   AdminClient,
+  BackupClient,
   CheckpointClient,
   DeadLetterClient,
 } from "@conveyor/grpc";
@@ -47,6 +48,7 @@ export class Place {
   readonly #stack: AsyncDisposableStack;
   #sidecarUrl: string | undefined;
   admin!: AdminClient;
+  backups!: BackupClient;
   letters!: DeadLetterClient;
   offsets!: CheckpointClient;
   time!: SiteTime;
@@ -126,6 +128,9 @@ export class Place {
     const options = { timeoutMs: 120_000, connectTimeoutMs: 120_000 };
     const stack = this.#stack;
     this.admin = stack.use(await AdminClient.connect(site.urls, options));
+    this.backups = stack.use(
+      await BackupClient.connect(site.urls[0]!, options),
+    );
     this.letters = stack.use(
       await DeadLetterClient.connect(site.urls[0]!, options),
     );

@@ -8,14 +8,24 @@ export const sources = [
   "log",
   "numbers",
   "pulled",
+  "polled",
   "file",
   "webhook",
 ] as const;
+/**
+ * Three ways split an order into parts. `split` is a service with one answer. `vary` is a service whose parts differ
+ * in order and number between calls. `sort` is a function that each edit gives another order.
+ * With `replace`, the sinks replace records by their key. Otherwise they append.
+ */
 export const ways = [
   "buffer",
   "dedupe",
   "split",
+  "vary",
+  "sort",
   "condition",
+  "lookup",
+  "replace",
   "lanes",
   "shared",
 ] as const;
@@ -42,12 +52,16 @@ export interface LineState {
   /** False from the moment when the blocked record is set aside, until the next `mend`. */
   readonly isTroubled: boolean;
   readonly hasLetter: boolean;
+  readonly isFilterMended: boolean;
+  readonly hasLongOrders: boolean;
 }
 
 export const firstState: LineState = {
   isPaused: false,
   isTroubled: true,
   hasLetter: false,
+  isFilterMended: false,
+  hasLongOrders: false,
 };
 
 interface StepRule {
@@ -65,7 +79,15 @@ const runs = { isPaused: false };
 /** True if a program pushes to a named source. */
 export const isPushed = reads("events", "keyed", "calls", "log", "numbers");
 /** True if the router reads the source from a stored position. */
-export const isRead = reads("pulled", "file");
+export const isRead = reads("pulled", "polled", "file");
+/** True if only the JSON has the key. For the router, all records of a partition then have the same one. */
+export const lacksKeys = reads("file", "webhook");
+export const isSplit = (it: Features) => splitsOf(it) > 0;
+/** True if the producer chooses the idempotency keys, so that it can leave and come back. */
+export const hasOwnKeys = reads("keyed", "calls", "webhook");
+/** A log would skip the number of a resend, and `dedupe` its id. */
+const canResend = (it: Features) =>
+  !isRead(it) && it.source !== "log" && !has("dedupe")(it);
 
 const lineRules = {
   "pause": { needs: runs, leaves: { isPaused: true } },
@@ -74,8 +96,13 @@ const lineRules = {
   "edit-source": { fits: reads("file", "webhook") },
   "edit-buffer": { fits: has("buffer") },
   "edit-dedupe": { fits: has("dedupe") },
-  "edit-transform": { fits: has("split") },
+  "edit-transform": { fits: isSplit },
   "edit-condition": { fits: has("condition") },
+  "mend-filter": {
+    fits: has("condition"),
+    needs: { isFilterMended: false },
+    leaves: { isFilterMended: true },
+  },
   "edit-sink": {},
   "rename": {},
   "mend": { leaves: { isTroubled: true } },
@@ -90,11 +117,25 @@ const lineRules = {
     leaves: { hasLetter: false },
   },
   "reset-only": { fits: has("buffer"), needs: runs },
+  "reset": { fits: (it) => isRead(it) || has("buffer")(it) },
+  // More of them would fill the queue of a sink that is down.
+  "long-orders": {
+    fits: (it) => isSplit(it) && it.trouble !== "slow",
+    needs: { ...runs, hasLongOrders: false },
+    leaves: { hasLongOrders: true },
+  },
+  "resend": { fits: canResend, needs: runs, leaves: { isTroubled: true } },
+  "import-again": {
+    fits: (it) => canResend(it) && hasOwnKeys(it),
+    needs: runs,
+    leaves: { isTroubled: true },
+  },
+  "amend": { fits: hasOwnKeys, needs: runs, leaves: { isTroubled: true } },
   "retry": { fits: reads("keyed", "calls", "log", "webhook"), needs: runs },
 } satisfies Record<string, StepRule>;
 
 /** These steps meet all lines of a season at once. */
-export const siteSteps = ["restart", "kill", "wrong-clock"] as const;
+export const siteSteps = ["restart", "kill", "wrong-clock", "restore"] as const;
 
 export type LineStep = keyof typeof lineRules;
 export type SiteStep = typeof siteSteps[number];
@@ -116,8 +157,12 @@ export function isSiteStep(step: Step): step is SiteStep {
   return !(step in lineRules);
 }
 
-/** A cluster refuses a buffer on disk. A sidecar takes pushes, and only a named source can be shared. */
+/**
+ * A cluster refuses a buffer on disk. A sidecar takes pushes, and runs no function. Only a named source can be shared.
+ */
 export function canRun(place: PlaceName, features: Features): boolean {
+  if (splitsOf(features) > 1) return false;
+  if (place === "sidecar" && has("sort")(features)) return false;
   if (place === "three routers" && has("buffer")(features)) return false;
   return isPushed(features) ||
     (place !== "sidecar" && !has("shared")(features));
@@ -134,6 +179,10 @@ export function isPossible(step: Step, state: LineState): boolean {
 
 export function stateAfter(step: Step, state: LineState): LineState {
   return { ...state, ...ruleOf(step).leaves };
+}
+
+function splitsOf({ ways }: Features): number {
+  return ways.filter((it) => ["split", "vary", "sort"].includes(it)).length;
 }
 
 function ruleOf(step: Step): StepRule {

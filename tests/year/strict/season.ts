@@ -110,6 +110,7 @@ class Season {
   async #take(step: SiteStep): Promise<void> {
     const { members, name } = this.#place;
     if (step === "wrong-clock") return await this.#setClockAhead();
+    if (step === "restore") return await this.#restore();
     if (step === "restart") {
       for (const member of members) await this.#restart(member);
       return;
@@ -122,6 +123,7 @@ class Season {
 
   async #restart(member: Member): Promise<void> {
     await this.#each((line) => line.load());
+    for (const { ledger } of this.#lines) ledger.interrupted();
     const lateMs = performance.now() + drainMs / 2;
     await member.stop();
     for (const { ledger, services } of this.#lines) {
@@ -145,6 +147,19 @@ class Season {
   async #bringBack(member: Member): Promise<void> {
     if (this.#place.name === "three routers") await this.#sendAndCheck();
     await member.start();
+    await this.#sendAndCheck();
+  }
+
+  /** The backup and the restore both find records in flight. No pipeline is edited between them. */
+  async #restore(): Promise<void> {
+    const { backups, time } = this.#place;
+    await this.#each((line) => line.load());
+    for (const { ledger } of this.#lines) ledger.backedUp(time.nowMs);
+    const { snapshotId } = await backups.create();
+    await this.#sendAndCheck();
+    await this.#each((line) => line.load());
+    for (const { ledger } of this.#lines) ledger.restored();
+    await backups.restore(snapshotId);
     await this.#sendAndCheck();
   }
 

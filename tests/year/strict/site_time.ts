@@ -2,8 +2,8 @@
  * A time that passes only while the routers work. Each tick needs a write to their log, which takes the CPU and the
  * disk. So a busy machine slows this time down, and a verdict that rests on it does not depend on the load.
  */
-import { setTimeout } from "node:timers/promises";
 import type { CheckpointClient } from "@conveyor/grpc";
+import { pause } from "../../../lib/base/pause.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 const tickMs = 250;
@@ -13,7 +13,7 @@ const stallMs = 300_000;
 
 export class SiteTime implements Disposable {
   nowMs = 0;
-  #isClosed = false;
+  readonly #closed = new AbortController();
 
   constructor(client: CheckpointClient, beforeTick: () => void) {
     void this.#tick(client, beforeTick);
@@ -41,13 +41,15 @@ export class SiteTime implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#isClosed = true;
+    this.#closed.abort();
   }
 
   async #tick(client: CheckpointClient, beforeTick: () => void): Promise<void> {
     const checkpoint = { serviceId: "time", checkpointId: "tick" };
-    while (!this.#isClosed) {
-      await setTimeout(tickMs);
+    const { signal } = this.#closed;
+    while (true) {
+      await pause(tickMs, signal);
+      if (signal.aborted) return;
       beforeTick();
       // A router that is away stops the time.
       await client.saveCheckpoint(checkpoint)
