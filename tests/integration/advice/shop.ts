@@ -9,8 +9,8 @@ const idsMax = 8;
 /** A step that is listed twice is twice as likely. */
 const steps = [
   ...["insert", "insert", "insert", "key", "key", "delete", "delete"],
-  ...["add", "add", "drop", "value", "value", "value", "null", "total"],
-  ...["drop shelf", "widen"],
+  ...["add", "add", "drop", "value", "value", "value", "total"],
+  ...["null", "null", "null", "drop shelf", "widen"],
 ];
 
 /** The first columns of the source and of the user's table, after `id`. */
@@ -49,9 +49,8 @@ export class Shop {
   }
 
   /** Makes one change, and returns its statement. A row that it writes has the highest `changed`. */
-  async change(): Promise<string> {
+  async change(step: string = this.oneOf(steps)!): Promise<string> {
     const ids = (await this.rows()).map(({ id }) => Number(id));
-    const step = this.oneOf(steps)!;
     this.#changes++;
     const statement = this.#migration(step) ?? this.#write(step, ids);
     await this.db.run(statement);
@@ -98,7 +97,9 @@ export class Shop {
     const free = this.oneOf(keys.filter((each) => !ids.includes(each)));
     const column = this.oneOf(this.columns);
     const size = { int: n, bigint: 5e9 + n, text: `'s${n}'` }[this.sizeType];
-    const values = `total = ${10 * n}, changed = ${n}, size = ${size}`;
+    // Each other write gives `size` a value, so a NULL there replaces one.
+    const newSize = step === "null" ? null : size;
+    const values = `total = ${10 * n}, changed = ${n}, size = ${newSize}`;
     const update = (more = "") =>
       `update orders set ${values}${more} where id = ${id}`;
     if (step === "insert" && free) {

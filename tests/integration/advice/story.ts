@@ -54,7 +54,8 @@ export class Story implements AsyncDisposable {
     await this.#shop.create();
     await this.#user.begin();
     for (let night = 0; night <= nights; night++) {
-      await this.#passDay(night === 0 ? 0 : this.#random() * changesMax);
+      const changes = night === 0 ? 0 : this.#random() * changesMax;
+      await this.#passDay(changes, night === nights);
       await this.#passNight(night === 0);
     }
     await this.#finish();
@@ -72,13 +73,15 @@ export class Story implements AsyncDisposable {
     });
   }
 
-  async #passDay(changes: number): Promise<void> {
+  /** The last day ends with a NULL, which no later write can hide. */
+  async #passDay(changes: number, isLast: boolean): Promise<void> {
     const { kind, appends } = this.#setting;
     const keepsAll = kind === "changes" && appends;
     if (keepsAll) this.#model.require(await this.#changedRows());
     const statements: string[] = [];
     for (let n = 0; n < changes; n++) {
-      const statement = await this.#shop.change();
+      const isEnd = isLast && n + 1 >= changes;
+      const statement = await this.#shop.change(isEnd ? "null" : undefined);
       statements.push(statement);
       this.diary.push(statement);
       if (kind === "query" && / (drop|type) /.test(statement)) {
