@@ -57,6 +57,7 @@ import { rolloutMutants } from "./rollouts.ts";
 import { serviceNameMutants } from "./service_names.ts";
 import { setAsideMutants } from "./set_aside.ts";
 import { sharedSourceMutants } from "./shared_sources.ts";
+import { skipMutants } from "./skips.ts";
 import { storedFormMutants } from "./stored_forms.ts";
 import { tableMutants } from "./tables.ts";
 import { totalsMutants } from "./totals.ts";
@@ -121,4 +122,5 @@ export const mutants: readonly Mutant[] = [
   ...dashboardMutants,
   ...dedupeMutants,
   ...bufferMutants,
+  ...skipMutants,
 ];
