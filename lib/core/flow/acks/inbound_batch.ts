@@ -132,8 +132,6 @@ export class InboundBatch {
   checksums: "computed" | Uint32Array | undefined;
   /** Defined if a caller can send the records again under other numbers. */
   retries: RetriedRecords | undefined;
-  /** True if a producer has pushed the records, or has sent them to a port. */
-  hasSender = false;
   /** As in the OffsetPort, when the batch came from its source. */
   restoredAt = 0;
   /** The `lastNumber` of the KeyPort, when the batch came from its source. Undefined for replayed dead letters. */

@@ -86,7 +86,6 @@ export class BatchIntake {
     const batch = new InboundBatch(session, view, context);
     batch.restoredAt = context.ports.offsets.restoredAt?.() ?? 0;
     batch.takenAt = context.ports.keys?.lastNumber?.();
-    batch.hasSender = this.#hasSenders;
     batch.rewound = this.#listener.rewound;
     if (isPushed && !replays) batch.checksums = "computed";
     this.hasOffsets ||= isPushed && leavesPartition(view.ids, freshPartition);
