@@ -10,8 +10,8 @@ export const skipMutants: readonly Mutant[] = [{
   args: ["a sink has one part of a record"],
   edits: [{
     file: "lib/core/flow/dues/passage_now.ts",
-    from: "noteOf(giver, hasSome)",
-    to: "noteOf(giver, hasAll)",
+    from: "noteOf(giver, Note.Some)",
+    to: "noteOf(giver, Note.All)",
   }],
 }, {
   name: "silent skip: a retry is known without its payload",
