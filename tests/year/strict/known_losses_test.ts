@@ -30,7 +30,11 @@ const lines: Readonly<Record<string, Line>> = {
     ways: ["condition", "replace"],
     before: ["mend-filter"],
   },
-  "a reset follows a clean stop": { before: ["reset"], after: ["reset"] },
+  // After the first reset, the first record waits. So the trail of the stop begins where the second reset does.
+  "a reset follows a clean stop": {
+    before: ["reset", "pause"],
+    after: ["reset", "resume"],
+  },
   "a poll is reset before dedupe": {
     source: "polled",
     ways: ["dedupe"],
