@@ -35,6 +35,7 @@ const lines: Readonly<Record<string, Line>> = {
     before: ["reset", "pause"],
     after: ["reset", "resume"],
   },
+  "a restore takes a source service back": { source: "pulled" },
   "a poll is reset before dedupe": {
     source: "polled",
     ways: ["dedupe"],
