@@ -188,3 +188,38 @@ Deno.test("a reset reaches the dedupe stage behind a service that is away", asyn
   await using _ticks = await serve(11, [1, 1, 2, 3]);
   assertEquals(await taken(shop.mail, 3), [1, 2, 3]);
 });
+
+Deno.test("behind a buffer, the reset of another pipeline's source costs no keys without a warning", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using shop = await TwoSinks.start(router, "shop");
+  await using log = await TwoSinks.start(router, "log");
+  await using audit = await TwoSinks.start(router, "audit");
+  await shop.applyStages([{ id: "in", source: "hook" }, once], {
+    buffer: { disk: { partitions: 1 } },
+  });
+  await log.apply(log.file());
+  await audit.apply({ source: "orders" });
+  log.put(1);
+  await log.mail.gets(1);
+  await using checkpoints = await CheckpointClient.connect(router.url);
+  const ofAudit = "orders (pipeline audit)";
+  for (const id of ["orders", ofAudit]) {
+    await checkpoints.commitOffset(id, 0, 1n);
+  }
+  await hook(router.url, 1);
+  assertEquals(await taken(shop.mail, 1), [1]);
+
+  assertEquals(
+    await run(router, "offsets reset log/in --to earliest --yes"),
+    "",
+  );
+  assertEquals((await checkpoints.resetToStart(ofAudit)).warnings, []);
+  await hook(router.url, 1, 2);
+  assertEquals(await taken(shop.mail, 2), [2]);
+
+  // "orders" can be the id of a service with the name "hook" that is away.
+  assertMatch(
+    await run(router, "offsets reset orders --to earliest --yes"),
+    forgets,
+  );
+});

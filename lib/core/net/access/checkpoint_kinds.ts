@@ -16,7 +16,7 @@ export interface CheckpointKind {
   readonly holds: string;
 }
 
-/** A kind that the start of its key tells. No command deletes it. */
+/** A kind that the start of its key tells. No caller can delete it. */
 export interface ClusterKind extends CheckpointKind {
   readonly prefix: string;
   /** True if it says what a router's disk has. A restore changes no such disk, so it keeps these checkpoints. */

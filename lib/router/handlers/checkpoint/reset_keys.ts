@@ -38,7 +38,11 @@ export function forgottenKeys(
   source: string,
 ): ResetKeys {
   const eras = new Map<string, NextEra>(), warnings: string[] = [];
-  for (const pipeline of state.pipelines.list()) {
+  const all = state.pipelines.list();
+  const own = all.filter(({ pipelineId }) =>
+    source.endsWith(progressName("", pipelineId))
+  );
+  for (const pipeline of own.length > 0 ? own : all) {
     const { pipelineId, config } = pipeline;
     if (dedupeStagesIn(config).length === 0) continue;
     const plan = storedPlan(pipeline), ending = progressName("", pipelineId);
@@ -50,8 +54,8 @@ export function forgottenKeys(
     const takers = sources.filter(({ selector }) =>
       takesSource(selector, sourceId, registered)
     );
-    // A service that is away has no name and no labels. An era changes nothing for the records of other sources.
-    const guessed = registered || takers.length > 0
+    // A service that is away has no name and no labels.
+    const guessed = registered || takers.length > 0 || isStage(state, sourceId)
       ? []
       : sources.filter((stage) => maySelect(state, stage));
     const readerIds = takers.concat(guessed).map(({ id }) =>
@@ -61,11 +65,16 @@ export function forgottenKeys(
       const sourceIds = [...new Set([sourceId, ...readerIds])];
       eras.set(erasKey(pipelineId, id), { source, sourceIds });
     }
-    for (const stage of dedupesBehind(plan, takers)) {
+    // A wrong guess costs no keys, except behind a buffer, whose records do not name their source.
+    const losers = plan.config.buffer ? takers.concat(guessed) : takers;
+    const whose = takers.length > 0
+      ? "this source"
+      : "each source that can be this one";
+    for (const stage of dedupesBehind(plan, losers)) {
       warnings.push(
         `The dedupe stage ${nameOf(stage)} of pipeline ${
           quote(shownId(plan.config))
-        } forgets its keys for this source, so each key passes once more`,
+        } forgets its keys for ${whose}, so each key passes once more`,
       );
     }
   }
@@ -107,6 +116,15 @@ export function movesBackInTime(
     const committedMs = state.offsets.get(sourceId, partition)?.committedAtMs;
     return startMsOf(time)! <= (committedMs ?? systemClock.nowMs());
   });
+}
+
+/** True for a connector, a function or a service at an address. No stage selects these by another name. */
+function isStage(state: State, sourceId: string): boolean {
+  return state.pipelines.list().some((pipeline) =>
+    storedPlan(pipeline).running.pipeline?.sources.some(({ selector }) =>
+      selector.serviceName === sourceId && (selector.hosted || selector.address)
+    )
+  );
 }
 
 /** True unless the stage names another source that has offsets. */
