@@ -7,6 +7,7 @@ import { messageOf } from "../../../lib/base/errors.ts";
 import type { PipelineRow } from "../../../lib/router/dashboard/types.ts";
 import type { Line } from "./line.ts";
 import { OpenPage } from "./open_page.ts";
+import { isOwed, type Order } from "./orders.ts";
 import type { Place } from "./place.ts";
 import { isRead } from "./plan.ts";
 
@@ -72,8 +73,11 @@ function disagreement(
   if (row === undefined) return "The page lacks the pipeline";
   const owed = ledger.owedOrders(ledger.ownSinks);
   const lag = row.lags.reduce((sum, { amount }) => sum + amount, 0);
+  // An order that a reset sends again can be settled already, and is then no part of the lag.
+  const isNew = ({ tallies }: Order) =>
+    tallies.some((it) => it.got === 0 && isOwed(it));
   const buffered = plan.ways.includes("buffer") && !isRead(plan)
-    ? owed.filter(({ isAcked }) => isAcked).length
+    ? owed.filter((it) => it.isAcked && isNew(it)).length
     : 0;
   const states = isPaused
     ? ["paused"]
