@@ -49,7 +49,9 @@ export const subjects: readonly Subject[] = [{
   ],
   tests: [
     [
-      ...tests(flow, "caller_retries admission/retry_scope"),
+      ...tests("lib/base", "left_keys retry_digest"),
+      ...tests(flow, "caller_retries admission/retries admission/retry_scope"),
+      ...tests("lib/connectors/shared/buffer", "unpacker"),
       ...tests("lib/router/hosting/worker", "request_retries"),
       ...tests("clients", "push_retries"),
     ],

@@ -48,7 +48,6 @@ export class RetryScope {
   }
 
   pipelineDeleted(pipelineId: string): void {
-    if (!this.#pipelineIds.includes(pipelineId)) return;
     this.#pipelineIds = this.#pipelineIds.filter((id) => id !== pipelineId);
   }
 }

@@ -69,3 +69,57 @@ Deno.test("RecentKeys forgets a key after two periods", () => {
     false,
   ]);
 });
+
+Deno.test("RecentKeys keeps a key for a whole period, and no key of a long pause", () => {
+  const isKnownAt = (...periods: number[]) => {
+    const isRepeat = repeatsIn(1_000);
+    const atMs = (n: number) => startMs + n * bufferRepeatMs;
+    isRepeat("a");
+    for (const n of periods.slice(0, -1)) isRepeat(`at ${n}`, -7, atMs(n));
+    return isRepeat("a", -7, atMs(periods.at(-1)!));
+  };
+  assertEquals(
+    [isKnownAt(2), isKnownAt(1, 2.001), isKnownAt(2.001)],
+    [true, false, false],
+  );
+  assertEquals([isKnownAt(1, 1.5, 2.5), isKnownAt(1.5, 2.6)], [true, false]);
+});
+
+Deno.test("RecentKeys finds no repeat of a key with over 512 bytes", () => {
+  const isRepeat = repeatsIn(1_000);
+  const keys = [512, 513, 512, 513].map((length) => "k".repeat(length));
+  assertEquals(keys.map((key) => isRepeat(key)), [false, false, true, false]);
+});
+
+Deno.test("RecentKeys answers with the first write that has the highest mark", () => {
+  const recent = new RecentKeys(1_000), view = constant("a");
+  const earlier = [5, 5, 3, 7, 6, 9, 9].map((mark, sequence) =>
+    recent.add(view, 0, 1, 0, startMs, { mark, sequence })?.sequence
+  );
+  assertEquals(earlier, [undefined, 0, 0, 0, 3, 3, 5]);
+});
+
+Deno.test("RecentKeys stays exact over many generations of keys in any order", () => {
+  const isRepeat = repeatsIn(16);
+  const keyOf = (n: number) => `${Math.imul(n, 0x9e37_79b1) >>> 0}`;
+  for (let n = 0; n < 500; n++) {
+    assertEquals(isRepeat(keyOf(n)), false);
+    assertEquals(isRepeat(keyOf(n - n % 16)), true);
+  }
+});
+
+Deno.test("RecentKeys knows keys whose checksum cancels their hash", () => {
+  const isRepeat = repeatsIn(1_000);
+  const keys = Array.from({ length: 40 }, (_, n) => `key ${n}`);
+  const checksumOf = (key: string) => crc32c(new TextEncoder().encode(key));
+  assertEquals(
+    [...keys, ...keys].filter((key) => !isRepeat(key, checksumOf(key))),
+    keys,
+  );
+});
+
+Deno.test("RecentKeys tells a key from a longer one that begins with it", () => {
+  const isRepeat = repeatsIn(1_000);
+  const keys = [4, 512, 8].map((length) => "\0".repeat(length));
+  assertEquals([...keys, ...keys].filter((key) => !isRepeat(key)), keys);
+});

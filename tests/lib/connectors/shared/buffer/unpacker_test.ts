@@ -91,3 +91,51 @@ Deno.test("a write keeps its order if an earlier one lands just before it", () =
   assertEquals(store(markOf(2), [order(8), order(9, "paid")], 0), [0, 1]);
   assertEquals(store(markOf(1), [order(5, "paid")], 1), []);
 });
+
+/** The records that a reader gets from one message, from index `from` on. */
+function read(unpacker: Unpacker, records: object[], from = 0) {
+  const batchId = withWriteMark("1", markOf(0)), batch = new BatchBuilder();
+  const view = new BatchView(batchCodec.encode({ batchId, records }));
+  const [message] = pack(view, [...records.keys()], Infinity);
+  unpacker.addNew(batch, message!.bytes, from, 0);
+  const first = { sourceId: "buffer", partition: 0, sequenceNumber: 1n };
+  return batchCodec.decode(batch.serialize(first)).records;
+}
+
+Deno.test("a reader gets the content of each new record, and nothing of a dropped one", () => {
+  const unpacker = new Unpacker({ partitions: 1 } as never);
+  const settled = { ...order(1), metadata: { settled: "yes" } };
+  const eventTime = { seconds: 5n, nanos: 0 };
+  const paid = { ...order(2, "paid"), eventTime, cells: "c" };
+  const [record, ...rest] = read(unpacker, [settled, paid], 1);
+  const { id, ...content } = paid;
+  assertEquals(record, { ...record!, ...content });
+  assertEquals(
+    [record!.id!.idempotencyKey, record!.id!.sourceId, rest],
+    [id.idempotencyKey, "buffer", []],
+  );
+  assertEquals(read(unpacker, [settled, paid]), []);
+});
+
+Deno.test("with id_metadata, a reader gets the first id of each record", () => {
+  const unpacker = new Unpacker({ partitions: 1, id_metadata: true } as never);
+  const id = { sourceId: "shop", partition: 3, sequenceNumber: 9n };
+  assertEquals(read(unpacker, [{ id }])[0]!.metadata, {
+    "conveyor.source_id": "shop",
+    "conveyor.partition": "3",
+    "conveyor.sequence": "9",
+  });
+});
+
+Deno.test("a record is not late behind an equal one of its own write", () => {
+  const store = partition();
+  assertEquals(store(markOf(0), [order(1), order(2)], 0), [0, 1]);
+});
+
+Deno.test("a write without a stamp is never late, and makes no other write late", () => {
+  const store = partition();
+  store(markOf(4), [order(1)]);
+  const empty = { id: order(4).id };
+  assertEquals(store(markOf(0), [order(2), empty], 0), [0, 1]);
+  assertEquals(store(markOf(2), [order(3)]), [0]);
+});

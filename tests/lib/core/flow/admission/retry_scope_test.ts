@@ -19,3 +19,15 @@ Deno.test("a scope outlasts a pause and a delete, and ends with a new pipeline",
   scope.end();
   assertEquals([changesFor("a"), changesFor("a")], [true, false]);
 });
+
+Deno.test("the work of a source ends with an edit of its own pipeline or of all, and its scope stays", () => {
+  const scope = new RetryScope();
+  const entries = [{ run: { pipeline: { id: "a" } } }];
+  const endsWith = (pipelineId: string) => {
+    const before = { ...scope.of(entries) };
+    scope.endWork(pipelineId);
+    assertEquals(scope.of(entries).id, before.id);
+    return scope.of(entries).work !== before.work;
+  };
+  assertEquals(["a", "other", ""].map(endsWith), [true, false, true]);
+});

@@ -51,4 +51,5 @@ Deno.test("records from before a reset or a restore have a mark of their own", (
 
 Deno.test("replayed dead letters have no mark", () => {
   assertEquals(marked("letter", "letter", "bank"), { count: 2, mark: 0 });
+  assertEquals(marked("letter"), { count: 1, mark: 0 });
 });
