@@ -81,16 +81,18 @@ export function forgottenKeys(
   return { eras, warnings };
 }
 
-/** True if a reset to this number brings back a settled record. */
+/** True if a reset to this number brings back a settled record. Behind a refused record, later ones can be settled. */
 export function movesBackTo(
   state: State,
   sourceId: string,
   partition: number | undefined,
   next: bigint,
 ): boolean {
+  const passed = state.offsets.list(sourceId).filter((it) => it.offset >= next);
+  const held = state.partitionHolds.list(sourceId).filter(({ hold }) => hold);
   return next === 0n ||
-    state.offsets.list(sourceId).some((each) =>
-      each.partition === (partition ?? each.partition) && each.offset >= next
+    [...passed, ...held].some((each) =>
+      each.partition === (partition ?? each.partition)
     );
 }
 
