@@ -54,7 +54,7 @@ export interface ClusterAssignmentsParts {
   readonly registration: () => MessageInit<RegisterSidecarRequest>;
   /** Called when assignments or services may have changed. */
   readonly onChange: () => void;
-  /** Called when a backup was restored, and when the sidecar first hears of an earlier restore. */
+  /** Called when a backup was restored, and when the sidecar first hears of an earlier restore. Called with 0 if a restored cluster was rebuilt empty. */
   readonly onRestore: (restoredAt: number) => void;
   /** Called when dead letters of the pipeline were discarded, and when the sidecar first hears of an earlier discard. */
   readonly onDiscard: (pipelineId: string) => void;
@@ -81,6 +81,8 @@ export class ClusterAssignments {
   #requestId = newRequestId();
   #versions: { readonly [pipelineId: string]: bigint } = {};
   #restoredAt = 0n;
+  /** The last registration in which a router has named a restore. */
+  #restoreHeardIn = "";
   #discards: ReadonlyMap<string, string> = new Map();
   #draining = false;
   /** The data of the registration. All its attempts must send the same. */
@@ -255,10 +257,11 @@ export class ClusterAssignments {
     assign: () => void,
   ): void {
     const { assigned, onChange, onRestore, onDiscard } = this.#parts;
-    if (restoredAt > 0n && restoredAt !== this.#restoredAt) {
+    if (restoredAt !== undefined && this.#isNews(restoredAt)) {
       this.#restoredAt = restoredAt;
       onRestore(Number(restoredAt));
     }
+    if (restoredAt) this.#restoreHeardIn = this.#registrationId;
     const known = this.#discards;
     this.#discards = new Map(Object.entries(discards));
     for (const [pipelineId, text] of this.#discards) {
@@ -269,6 +272,15 @@ export class ClusterAssignments {
       assigned.withPods(directory, assign);
       onChange();
     });
+  }
+
+  /**
+   * A 0 can come from a router that has not applied the restore yet. But a router that knows a later registration
+   * would know the restore too, so its 0 proves that the cluster was rebuilt.
+   */
+  #isNews(restoredAt: bigint): boolean {
+    return restoredAt !== this.#restoredAt &&
+      (restoredAt > 0n || this.#registrationId !== this.#restoreHeardIn);
   }
 
   #apply(command: SidecarCommand): void {

@@ -339,8 +339,11 @@ export interface RegisterSidecarResponse {
   directory?: PodDirectory | undefined;
   /** Absent: there are none. */
   routerSources?: RouterSources | undefined;
-  /** Differs for each restore of a backup. 0: this router knows of none. */
-  restoredAt: bigint;
+  /**
+   * Differs for each restore of a backup. 0: this router knows of none. Absent
+   * from routers of 0.3.0.
+   */
+  restoredAt?: bigint | undefined;
   /**
    * By pipeline_id, a text that differs after each discard of its dead letters.
    * Absent: none so far.
@@ -426,8 +429,11 @@ export interface HeartbeatResponse {
   directory?: PodDirectory | undefined;
   /** Absent: there are none. */
   routerSources?: RouterSources | undefined;
-  /** Differs for each restore of a backup. 0: this router knows of none. */
-  restoredAt: bigint;
+  /**
+   * Differs for each restore of a backup. 0: this router knows of none. Absent
+   * from routers of 0.3.0.
+   */
+  restoredAt?: bigint | undefined;
   /**
    * By pipeline_id, a text that differs after each discard of its dead letters.
    * Absent: none so far.

@@ -220,3 +220,32 @@ Deno.test("a sidecar lets no record in between the readers of one answer", async
     assertEquals(world.sequencesOf("b").flat(), [1, 2]);
   });
 });
+
+/** The restores that a sidecar follows, if its heartbeats get these answers. "lost" makes it register again. */
+async function restoresAfter(
+  ...answers: (bigint | undefined | "lost")[]
+): Promise<number[]> {
+  const restores: number[] = [];
+  let registrations = 0, beats = 0;
+  await coordinated({
+    registerSidecar: () => ({
+      success: true,
+      registrationId: `r${++registrations}`,
+    }),
+    heartbeat: () => {
+      const restoredAt = answers[beats++];
+      return restoredAt === "lost" ? {} : { acknowledged: true, restoredAt };
+    },
+  }, {
+    onRestore: (restoredAt) => void restores.push(restoredAt),
+  }, () => until(() => beats > answers.length));
+  return restores;
+}
+
+Deno.test("a sidecar forgets a restore if its cluster is rebuilt empty", async () => {
+  assertEquals(await restoresAfter(0n, 41n, "lost", 0n, 0n), [41, 0]);
+});
+
+Deno.test("a sidecar keeps a restore at a router of 0.3.0, and at one that lags", async () => {
+  assertEquals(await restoresAfter(41n, 0n, "lost", undefined, 41n, 0n), [41]);
+});
