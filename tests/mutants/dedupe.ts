@@ -112,8 +112,8 @@ export const dedupeMutants: readonly Mutant[] = [
   inResets(
     "dedupe forgets its keys at a reset to the end",
     "lib/router/handlers/checkpoint/reset_keys.ts",
-    "each.offset >= next",
-    "each.offset + 1n >= next",
+    "it.offset >= next",
+    "it.offset + 1n >= next",
     "a shared producer",
   ),
   inResets(

@@ -76,6 +76,7 @@ export const subjects: readonly Subject[] = [{
   tests: [
     [
       ...tests("lib/core/dedupe", "key_eras"),
+      ...tests(flow, "dedupe_rewinds"),
       ...tests(flow, "dedupe dedupe_claims waiting_records dues/passage_now"),
       ...tests(`${flow}/stages`, "key_owners key_sight"),
       ...tests("lib/router", "handlers/checkpoint/reset_keys"),

@@ -3,8 +3,6 @@
 import { firstEras, type KeyEra, SeenKeys } from "../../dedupe/key_eras.ts";
 import type { Origin } from "../acks/ack_tracker.ts";
 
-const allKeys: SeenKeys = new SeenKeys(firstEras, "", 0);
-
 export class KeySight {
   readonly #readEras: () => readonly KeyEra[];
   #eras: readonly KeyEra[] = firstEras;
@@ -23,7 +21,6 @@ export class KeySight {
   }
 
   of({ batch: { ids, takenAt = Infinity }, place }: Origin): SeenKeys {
-    if (this.#eras === firstEras) return allKeys;
     const sourceId = ids.sourceIds[place]!;
     if (sourceId !== this.#sourceId || takenAt !== this.#takenAt) {
       this.#seen = undefined;

@@ -140,7 +140,6 @@ function presentEras(state: EraState, key: string): StoredEras {
     checkpoint,
     ({ data }): StoredEras => JSON.parse(new TextDecoder().decode(data)),
   );
-  if (stored.planned.length === 0) return stored;
   const eras = [...stored.eras], planned: PlannedEra[] = [];
   for (const plan of stored.planned) {
     const number = latestNumber(state, plan), { sourceIds, backup } = plan;

@@ -83,3 +83,14 @@ Deno.test("the stored digest of a key never changes", () => {
   );
   assertEquals(digests, [key, { a: 5, b: 3, c: 3, d: 4 }]);
 });
+
+Deno.test("a backup right after a reset has that reset, and no key of its own millisecond", () => {
+  const stage = new Stage();
+  stage.learn(1);
+  stage.begin({ sourceIds: ["api"] });
+  const backup = { number: stage.now, atMs: stage.now + 1 };
+  stage.learn(2);
+  stage.learn(3);
+  stage.begin({ backup });
+  assertEquals(stage.known("api"), [2]);
+});

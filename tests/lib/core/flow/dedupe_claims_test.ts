@@ -17,6 +17,15 @@ const keyOf = ({ payload }) => new TextDecoder().decode(payload);
 const plain = "orders -> new -> archive";
 const split = "orders -> split -> new -> archive";
 
+/** Turns "a" into "b", and "b" into "a". */
+const swaps = (records) =>
+  passesOn(
+    records.map((record) => ({
+      ...record,
+      payload: bytes(keyOf(record) === "a" ? "b" : "a"),
+    })),
+  );
+
 class Router extends FlowWorld {
   readonly input = this.source();
   isDown = false;
@@ -28,6 +37,7 @@ class Router extends FlowWorld {
     super({}, id);
     this.serve("same", passesOn);
     this.serve("mask", passesOn);
+    this.serve("swap", swaps);
     this.serve("mail", (records) => {
       this.mailed.push(...records.map(keyOf));
       return writesAll(records);
@@ -59,6 +69,7 @@ class Router extends FlowWorld {
       split: "transform: split",
       same: "transform: same",
       mask: "transform: mask",
+      swap: "transform: swap",
       archive: "sink: archive",
       mail: "sink: mail",
     }).filter(([id]) => edges.includes(id))
@@ -344,4 +355,18 @@ Deno.test("a record that has come back to the stage keeps its key through a seco
   }
   one.isDown = cluster.isCut = false;
   cluster.assertEnd("a1");
+});
+
+Deno.test("records that get each other's keys from an edit do not wait for each other", () => {
+  const cluster = new Cluster(), [one, two] = cluster.routers;
+  one.isDown = two.isDown = true;
+  one.send("a");
+  two.send("b");
+  cluster.pass();
+  for (const router of cluster.routers) {
+    router.edit("orders -> swap -> new -> archive");
+    router.isDown = false;
+  }
+  cluster.assertSettled();
+  assertEquals(cluster.written.sort(), ["a2", "b1"]);
 });

@@ -1,7 +1,9 @@
 /** A dedupe stage in the flow. A record is written as its key and its number: "a1". */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { RecordState } from "../../../../proto/messages/trace.ts";
 import { readPipelines } from "../../../../lib/pipelines/files/pipeline_file.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { digestBytes } from "../../../../lib/core/dedupe/key_questions.ts";
 import { KeyTable } from "../../../../lib/core/dedupe/key_table.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
@@ -30,6 +32,15 @@ const splits: Service = (records) => ({
   })),
 });
 
+/** Turns "a" into "b", and "b" into "a". */
+const swaps = (records) =>
+  passesOn(
+    records.map((record) => ({
+      ...record,
+      payload: bytes(keyOf(record) === "a" ? "b" : "a"),
+    })),
+  );
+
 class World extends FlowWorld {
   readonly input = this.source();
   readonly written: string[] = [];
@@ -41,6 +52,7 @@ class World extends FlowWorld {
     super({}, seed);
     this.serve("split", splits);
     this.serve("same", passesOn);
+    this.serve("swap", swaps);
     this.serve("other", writesAll);
     this.serve("archive", (records) => {
       if (this.isDown) return { error: Code.Unavailable, noAnswer: "unsent" };
@@ -59,8 +71,10 @@ class World extends FlowWorld {
       orders: "source: orders",
       new: dedupe,
       again: dedupe,
+      small: "dedupe: { key: text, within: 1h, max_keys: 2 }",
       split: "transform: split",
       same: "transform: same",
+      swap: "transform: swap",
       archive: "sink: archive, queue_records: 5, batch: { max_records: 5 }",
       lossy: "sink: archive, on_unavailable: drop",
       other: "sink: other",
@@ -134,6 +148,7 @@ Deno.test("dedupe remembers no key of a rejected record, and rejects its duplica
   world.send("a a");
   world.flow.giveUpPipeline("p");
   assertEquals(world.input.outcomes(), ["Rejected", "Rejected"]);
+  assertEquals(world.flow.report("p")!.stages.get("new")!.buffered, 0);
   world.isDown = false;
   world.input.push([order(1, { partition: 1, payload: bytes("a") })]);
   world.time.pass(60_000);
@@ -278,4 +293,169 @@ Deno.test("dedupe remembers no key of a record that was dropped in an outage", (
   world.time.pass(60_000);
   world.send("a a");
   world.assertEnd("a2");
+});
+
+Deno.test("dedupe saves the keys of each batch that has arrived, in one write", () => {
+  const world = new World();
+  world.send("a b a");
+  world.send("c");
+  assertEquals(world.savedKeys, [2, 3]);
+});
+
+Deno.test("dedupe counts its duplicates for the router, and none waits at the end", () => {
+  const world = new World();
+  world.send("a a a b");
+  assertEquals(world.flow.counters.filtered, 2);
+  assertEquals(world.flow.report("p")!.stages.get("new")!.buffered, 0);
+});
+
+Deno.test("dedupe says once that records have no key", () => {
+  const world = new World();
+  world.send("a  ");
+  assertEquals(world.warnings.map(({ message, stage }) => [message, stage]), [
+    ["Record has no key and passes the dedupe stage", "new"],
+  ]);
+  assertMatch(
+    world.flow.stageErrors("p", "new").errors[0].reason,
+    /is missing or empty/,
+  );
+});
+
+Deno.test("a full dedupe stage forgets its oldest keys, and says so once", () => {
+  const world = new World();
+  world.edit("orders -> small -> archive");
+  world.send("a b");
+  assertEquals(world.warnings, []);
+  world.send("c");
+  world.send("a c");
+  world.assertEnd("a1 b2 c3 a4");
+  assertEquals(world.warnings.length, 1);
+  assertMatch(`${world.warnings[0].message}`, /raise max_keys/);
+});
+
+Deno.test("a reset lets its source's records pass once more, and other sources keep their keys", () => {
+  for (const [sourceId, written] of [["orders", "a1 a2"], ["till", "a1"]]) {
+    const world = new World();
+    world.send("a");
+    world.eras = [...world.eras, { number: 41, sourceIds: [sourceId] }];
+    world.send("a a");
+    world.send("a");
+    world.assertEnd(written);
+  }
+});
+
+Deno.test("a record that is in flight at a reset does not drop its resend", () => {
+  const world = new World();
+  world.isDown = true;
+  world.send("a a");
+  world.eras = [...world.eras, { number: 41, sourceIds: ["orders"] }];
+  world.send("a");
+  world.isDown = false;
+  world.assertEnd("a1 a3");
+});
+
+Deno.test("a trace finds a duplicate that waits, also behind the heir of a dead letter", () => {
+  const world = new World();
+  const placesOfThird = () =>
+    world.flow.find({ sourceId: "orders", partition: 0, sequenceNumber: 3n })
+      .map(({ stageId, state }) => [stageId, state]);
+  world.refused = (name) => (world.isDown = name === "a1");
+  world.send("a a a");
+  assertEquals(world.deadSequences, [1]);
+  assertEquals(placesOfThird(), [["new", RecordState.Waiting]]);
+  world.isDown = false;
+  world.assertEnd("a2");
+});
+
+Deno.test("a duplicate with a further branch takes the place of a dead letter, and the others wait for it", () => {
+  const world = new World("orders -> new -> archive, orders -> other");
+  world.isDown = true;
+  world.send("a");
+  world.stop("other");
+  world.send("a a a");
+  world.refused = (name) => name === "a1";
+  world.isDown = false;
+  world.time.pass(60_000);
+  world.serve("other", writesAll);
+  world.assertEnd("a2");
+});
+
+Deno.test("an edit finds no duplicates that have ended", () => {
+  const world = new World();
+  world.send("a a");
+  world.isDown = true;
+  world.send("b");
+  world.edit("orders -> same -> new -> archive");
+  world.isDown = false;
+  world.assertEnd("a1 b3");
+});
+
+Deno.test("dedupe lets a retry pass in a rewind, and the retry does not prolong its key", () => {
+  const world = new World();
+  world.send("a", 1_800_000);
+  world.input.rewound = { id: 1, sinks: undefined, isUnsettled: true };
+  for (const epoch of [1, 2]) {
+    world.committed.clear();
+    world.epochs.set("orders/0", epoch);
+    world.flow.positionsChanged();
+    world.input.push([order(1, { payload: bytes("a") })]);
+    world.time.pass(901_000);
+  }
+  world.send("a");
+  assertEquals(world.written, ["a1", "a1", "a1", "a2"]);
+});
+
+Deno.test("a key of another router whose time is over here takes no room", () => {
+  const world = new World();
+  world.edit("orders -> small -> archive");
+  world.send("a");
+  const known = [{ position: 0, owner: 7, ageMs: 3_600_000 }];
+  world.askOthers = () => ({
+    then: (answered) =>
+      world.time.after(1, () => answered([{ known, busy: [] }])),
+  });
+  world.send("b");
+  world.askOthers = undefined;
+  world.send("a");
+  world.assertEnd("a1 b2");
+});
+
+Deno.test("of two records that would wait for each other, one passes", () => {
+  const world = new World("orders -> new -> archive, orders -> swap -> new");
+  world.isDown = true;
+  world.send("a b");
+  world.isDown = false;
+  world.assertEnd("a1 b2 a2");
+});
+
+Deno.test("dedupe remembers no key of a part that still waits at a later dedupe stage", () => {
+  const world = new World("orders -> split -> new -> again -> archive");
+  // Another router has the last key of each question in flight: "b" at the first stage, and "a" at the second.
+  let isBusy = true;
+  world.askOthers = ({ digests }) => {
+    const busy = isBusy ? [digests.length / digestBytes - 1] : [];
+    return {
+      then: (answered) =>
+        world.time.after(1, () => answered([{ known: [], busy }])),
+    };
+  };
+  world.send("ab");
+  isBusy = false;
+  world.refused = (name) => name.endsWith("1");
+  world.time.pass(60_000);
+  world.send("a");
+  world.assertEnd("a2");
+});
+
+Deno.test("the parts of a duplicate take the place of a dead letter once, also between other duplicates", () => {
+  const edges = "orders -> split -> new -> archive, split -> swap -> new";
+  const world = new World(edges);
+  world.isDown = true;
+  world.send("a");
+  world.send("ab a");
+  world.refused = (name) => name.endsWith("1");
+  world.isDown = false;
+  world.time.pass(60_000);
+  world.written.sort();
+  world.assertEnd("a2 b2");
 });

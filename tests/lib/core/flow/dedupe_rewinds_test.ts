@@ -1,0 +1,87 @@
+/**
+ * A dedupe stage behind a buffer that is read again. A record is written as its key and its idempotency key: "a1".
+ * Each read gives it a new number.
+ */
+import { assertEquals } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
+import type { Rewound } from "../../../../lib/core/flow/acks/inbound_batch.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { linePlan } from "../../../fixtures/state/stored_plans.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const sourceId = "p/s0.from-buffer";
+const rewind = (id: number, isUnsettled = false) => ({
+  id,
+  sinks: undefined,
+  isUnsettled,
+});
+
+class World extends FlowWorld {
+  readonly #input = this.source({ sourceId, batchRecords: 10 });
+  readonly #names: string[] = [];
+  readonly #written: string[] = [];
+  refuses = false;
+
+  constructor() {
+    super();
+    this.serve("archive", (records) => {
+      if (this.refuses) return { error: Code.InvalidArgument };
+      this.#written.push(
+        ...records.map(({ id }) => this.#names[Number(id.sequenceNumber) - 1]),
+      );
+      return writesAll(records);
+    });
+    const plan = linePlan("p", [
+      { source: "shop" },
+      { dedupe: { key: "text", within: "1h" } },
+      { sink: "archive" },
+    ], { buffer: { disk: {} } });
+    this.flow.setPipeline(plan.running.pipeline!);
+  }
+
+  /** Sends the records one by one, and returns those that arrive. */
+  read(names: string, rewound?: Rewound): string {
+    this.#input.rewound = rewound;
+    for (const name of names.split(" ")) {
+      const sequenceNumber = this.#names.push(name);
+      const id = { sourceId, sequenceNumber, idempotencyKey: bytes(name[1]) };
+      this.#input.push([{ id, payload: bytes(name[0]) }]);
+      this.time.pass(1_000);
+    }
+    return this.#written.splice(0).join(" ");
+  }
+}
+
+Deno.test("each rewind brings the records that passed the first time, once", () => {
+  const world = new World(), all = "a1 a1 a2 b3";
+  assertEquals(world.read(all), "a1 b3");
+  assertEquals(world.read(all, rewind(1)), "a1 b3");
+  assertEquals(world.read(all, rewind(2)), "a1 b3");
+  assertEquals(world.read("a1 b3"), "");
+});
+
+Deno.test("a rewind of forgotten keys drops no record, and no new one after it", () => {
+  const world = new World();
+  assertEquals(world.read("a1"), "a1");
+  world.time.pass(3_600_000);
+  assertEquals(world.read("a2"), "a2");
+  world.time.pass(3_600_000);
+  assertEquals(world.read("a1 a2", rewind(1)), "a1 a2");
+  assertEquals(world.read("a3"), "a3");
+});
+
+Deno.test("a rewind learns the keys of the records that it reads for the first time", () => {
+  const world = new World();
+  assertEquals(world.read("a1 a1 a2", rewind(1, true)), "a1");
+  assertEquals(world.read("a3"), "");
+});
+
+Deno.test("in a rewind, a copy takes the place of a dead letter", () => {
+  const world = new World();
+  world.read("a1 a1");
+  world.refuses = true;
+  world.read("a1", rewind(1));
+  world.refuses = false;
+  assertEquals(world.read("a1", rewind(1)), "a1");
+});
