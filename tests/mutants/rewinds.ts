@@ -44,9 +44,9 @@ export const rewindMutants: readonly Mutant[] = [{
   name: "rewind passes the repeat of a webhook at a dedupe stage",
   ...onDisk,
   edits: [{
-    file: "lib/core/flow/stages/key_owners.ts",
-    from: "if (!this.#lastingOf) return;",
-    to: "if (this.#lastingOf) return;",
+    file: "lib/core/flow/stages/dedupe_run.ts",
+    from: "if (first.lasting === undefined) return;",
+    to: "if (first.lasting !== undefined) return;",
   }],
 }, {
   name: "rewind's dedupe stage drops what had passed a blocked record",

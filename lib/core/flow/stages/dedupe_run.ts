@@ -110,6 +110,12 @@ class First implements Watcher, RecordClaim {
     return this.#isMissed || this.#hasEnded ? undefined : this.owner.giver;
   }
 
+  /** True if a later rewind brings this very record again. */
+  isResentAs(identity: number, { id }: Rewound): boolean {
+    return identity === (this.lasting ?? this.identity) &&
+      id !== this.rewound?.id;
+  }
+
   missed(stage: CompiledStage): void {
     this.#isMissed ||= this.owner.leadsTo(stage);
   }
@@ -324,6 +330,9 @@ export class DedupeRun {
       first.isAway = false;
       if (firsts) firsts.set(index, first);
       else first.standing = "passed";
+    } else if (rewound && first.isResentAs(identity, rewound)) {
+      // If it waited for its first copy, newer records would overtake it.
+      this.#owners.notePassed(digest, rewound, nowMs);
     } else if (
       first.duplicates?.slots.has(slot) ||
       tracker.watched.mayWait(first.slot, slot)
@@ -357,6 +366,8 @@ export class DedupeRun {
     const learns = !rewound || rewound.isUnsettled;
     if (learns) this.#remember(digest, lasting, 0);
     if (!rewound || !learns && !first.isKnown) return;
+    // Otherwise no other record matches the owner.
+    if (first.lasting === undefined) return;
     this.#owners.notePassed(digest, rewound, this.#clock.nowMs());
   }
 

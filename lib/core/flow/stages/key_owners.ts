@@ -51,7 +51,6 @@ export class KeyOwners {
   }
 
   notePassed(digest: Digest, { id }: Rewound, nowMs: number): void {
-    if (!this.#lastingOf) return;
     (this.#passed ??= new KeyTable(this.#limits)).add(digest, id, nowMs);
   }
 }

@@ -22,10 +22,12 @@ class World extends FlowWorld {
   readonly #names: string[] = [];
   readonly #written: string[] = [];
   refuses = false;
+  isAway = false;
 
   constructor() {
     super();
     this.serve("archive", (records) => {
+      if (this.isAway) return { error: Code.Unavailable, noAnswer: "unsent" };
       if (this.refuses) return { error: Code.InvalidArgument };
       this.#written.push(
         ...records.map(({ id }) => this.#names[Number(id.sequenceNumber) - 1]),
@@ -49,6 +51,10 @@ class World extends FlowWorld {
       this.#input.push([{ id, payload: bytes(name[0]) }]);
       this.time.pass(1_000);
     }
+    return this.arrived();
+  }
+
+  arrived(): string {
     return this.#written.splice(0).join(" ");
   }
 }
@@ -84,4 +90,25 @@ Deno.test("in a rewind, a copy takes the place of a dead letter", () => {
   world.read("a1", rewind(1));
   world.refuses = false;
   assertEquals(world.read("a1", rewind(1)), "a1");
+});
+
+Deno.test("a rewind of records in flight keeps its place before newer ones", () => {
+  const world = new World();
+  world.isAway = true;
+  world.read("a1 a1 a2");
+  world.read("a1 a1 a2", rewind(1, true));
+  world.read("b3");
+  world.isAway = false;
+  world.time.pass(600_000);
+  assertEquals(world.arrived(), "a1 a1 b3");
+});
+
+Deno.test("in a rewind, a copy waits for the record in flight, and takes the place of its dead letter", () => {
+  const world = new World();
+  world.isAway = true;
+  world.read("a1 a1", rewind(1, true));
+  world.isAway = false;
+  world.refuses = true;
+  world.time.pass(600_000);
+  assertEquals(world.letters.length, 2);
 });
