@@ -35,6 +35,11 @@ const lines: Readonly<Record<string, Line>> = {
     before: ["reset", "pause"],
     after: ["reset", "resume"],
   },
+  "a rewind meets its first copies in dedupe, and a stop follows": {
+    source: "calls",
+    ways: ["dedupe", "buffer"],
+    before: ["reset"],
+  },
   "a restore takes a source service back": { source: "pulled" },
   "a poll is reset before dedupe": {
     source: "polled",

@@ -60,6 +60,8 @@ export class ReadTrail {
   #isRefused = false;
   /** Of the latest batch that a rewind has brought. */
   #rewindId: number | undefined;
+  /** Of the latest reset for all sinks that has brought a batch. Its round replaces the earlier ones. */
+  #wholeRound = 0;
   /** The sinks that a reset has named, each with the id of its latest reset. */
   readonly #resets: Map<string, number> = new Map();
   /** For each sink, the id of the latest reset that has brought it a batch. */
@@ -84,7 +86,7 @@ export class ReadTrail {
     const isFirst = this.#findPassages === undefined;
     this.#findPassages = findPassages;
     // A mirror drops repeats by itself, and must see whole transactions.
-    if (pipelines.some(hasMirror)) return this.cut();
+    if (pipelines.some(hasMirror)) return this.#cut(this.#stretches);
     this.#pipelines = new Set(batch.pipelines = pipelines);
     if (isFirst && this.#left !== none) {
       const passages = inOrder(this.#spelled(this.#left.passages), this.#goals);
@@ -125,15 +127,11 @@ export class ReadTrail {
     this.#joinAt(stretches.lastIndexOf(stretch));
   }
 
-  /** The records so far must all come again, and so must the later ones until these are settled. */
-  cut(): void {
-    this.#left = none;
-    for (const stretch of this.#stretches) stretch.isCut = true;
-  }
-
   /** A reset sends the records again to the sinks with these ids, or to all. Its batches can come before this call. */
   reset({ id, sinks }: Pick<Rewound, "id" | "sinks">): void {
-    if (sinks === undefined) return this.cut();
+    if (sinks === undefined) {
+      return this.#cut(this.#stretches.filter(({ round = 0 }) => round < id));
+    }
     for (const stretch of this.#stretches) stretch.resetId = id;
     for (const sink of sinks) {
       this.#resets.set(sink, id);
@@ -151,8 +149,19 @@ export class ReadTrail {
     };
   }
 
+  /** These records must all come again, and so must the later ones until these are settled. */
+  #cut(stretches: readonly Stretch[]): void {
+    this.#left = none;
+    for (const stretch of stretches) stretch.isCut = true;
+  }
+
+  /** Those that the next read brings again. */
+  get #present(): Stretch[] {
+    return this.#stretches.filter(({ round = 0 }) => round >= this.#wholeRound);
+  }
+
   #merged(): PassedRecords {
-    const stretches = this.#stretches;
+    const stretches = this.#present;
     this.#fill([...this.#open]);
     const [first = [], ...later] = Map.groupBy(stretches, (it) => it.round)
       .values();
@@ -199,7 +208,7 @@ export class ReadTrail {
 
   /** The ids of the sinks whose reset covers records of the trail, and has brought them no batch yet. */
   get #unserved(): string[] {
-    const resetId = this.#stretches[0]?.resetId ?? 0;
+    const resetId = this.#present[0]?.resetId ?? 0;
     return [...this.#resets]
       .filter(([sink, id]) =>
         id <= resetId && id > (this.#served.get(sink) ?? 0)
@@ -209,9 +218,7 @@ export class ReadTrail {
 
   #noteRewound({ id, sinks }: Rewound): void {
     for (const sink of sinks ?? []) this.#served.set(sink, id);
-    if (id !== this.#rewindId && sinks === undefined) {
-      for (const earlier of this.#stretches) earlier.isCut = true;
-    }
+    if (id !== this.#rewindId && sinks === undefined) this.#wholeRound = id;
     this.#rewindId = id;
   }
 

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import {
   type InboundBatch,
   Outcome,
+  type Rewound,
 } from "../../../../../lib/core/flow/acks/inbound_batch.ts";
 import { ReadTrail } from "../../../../../lib/core/flow/acks/read_trail.ts";
 import { duesOfPassage } from "../../../../../lib/core/flow/dues/passage_dues.ts";
@@ -9,6 +10,7 @@ import {
   passageNow,
   passageOfSettled,
 } from "../../../../../lib/core/flow/dues/passage_now.ts";
+import { withStages } from "../../../../../lib/core/topology/pipeline.ts";
 import { placesIn } from "../../../../../lib/core/topology/places.ts";
 import { pipelineOf } from "../../../../fixtures/flow/path_pipelines.ts";
 
@@ -20,6 +22,8 @@ const forMail = { id: 1, sinks: ["mail"] };
 class Read {
   readonly trail = new ReadTrail();
   readonly #passages = new Map();
+  readonly #batches = new Map<number, InboundBatch>();
+  pipelines = [pipeline];
 
   /** The read after a clean stop. */
   next(): Read {
@@ -28,8 +32,17 @@ class Read {
     return next;
   }
 
+  /** The record gets its outcome, and its source is told. */
+  report(n: number, outcome: Outcome): void {
+    const batch = this.#batches.get(n)!;
+    batch.outcomes[0] = outcome;
+    Object.assign(batch, { open: 0, fresh: [0], freshCount: 1 });
+    this.#passages.set(batch, passageOfSettled({ receipts: [] }));
+    this.trail.acked(batch, true);
+  }
+
   /** Brings record `n`, and returns the sinks that it is sent to. Those in `stuck` do not confirm it. */
-  bring(n: number, stuck: string[] = [], rewound?: typeof forMail): string {
+  bring(n: number, stuck: string[] = [], rewound?: Rewound): string {
     const bytes = Uint8Array.of(0x22, 1, n);
     const serialized = () => ({ bytes, starts: [0], ends: [bytes.length] });
     const batch = {
@@ -39,7 +52,9 @@ class Read {
       view: { serialized },
     } as unknown as InboundBatch;
     const find = (batches) => batches.map((it) => [this.#passages.get(it)]);
-    this.trail.taken(batch, find, [{ run: { pipeline } }]);
+    const entries = this.pipelines.map((pipeline) => ({ run: { pipeline } }));
+    this.trail.taken(batch, find, entries);
+    this.#batches.set(n, batch);
     const inherited = batch.passages?.[0];
     const closed = duesOfPassage(inherited ?? new Set(), pipeline).closed;
     const due = sinks.filter(({ stage: { id } }) =>
@@ -131,4 +146,96 @@ Deno.test("the stored notes about a settled record keep their form", () => {
     [...passages[0]!].join(),
     /^mail ([\da-f]{12}) way [\da-f]{12},mail \1 part all$/,
   );
+});
+
+const everywhere = all.join(" ");
+
+/** These records wait for book. */
+function waiting(...numbers: number[]): Read {
+  const read = new Read();
+  for (const n of numbers) read.bring(n, ["book"]);
+  return read;
+}
+
+function nextGets(read: Read, ...numbers: number[]): string[] {
+  const next = read.next();
+  return numbers.map((n) => next.bring(n));
+}
+
+Deno.test("a trail has only the records beyond the cursor", () => {
+  const read = waiting(1, 2, 3, 4, 5, 6);
+  const length = () => read.trail.passed().prints.length;
+  for (const n of [2, 5, 4]) read.report(n, Outcome.Accepted);
+  assertEquals(length(), 6);
+  read.report(1, Outcome.Accepted);
+  assertEquals(length(), 4);
+  assertEquals(nextGets(read, 3, 4, 5, 6), ["book", "", "", "book"]);
+  for (const n of [6, 3]) read.report(n, Outcome.Accepted);
+  assertEquals(length(), 0);
+});
+
+Deno.test("a refused record comes again, and so do all behind it", () => {
+  const read = waiting(1, 2, 3, 4);
+  read.report(2, Outcome.Accepted);
+  read.report(3, Outcome.Rejected);
+  assertEquals(nextGets(read, 1, 2, 3, 4).slice(2), [everywhere, everywhere]);
+  read.report(1, Outcome.Accepted);
+  assertEquals(nextGets(read, 4), [everywhere]);
+});
+
+Deno.test("nothing is skipped if one reader has a mirror", () => {
+  const read = waiting(1);
+  const mirror = withStages(pipeline, (it) => ({
+    ...it,
+    stopsAtFailure: it.index === 1,
+  }));
+  read.pipelines = [pipeline, mirror];
+  read.bring(2, ["book"]);
+  read.report(2, Outcome.Accepted);
+  assertEquals(nextGets(read, 1, 2), [everywhere, everywhere]);
+});
+
+Deno.test("a read may begin within the trail, unless its first record is there twice", () => {
+  assertEquals(nextGets(waiting(1, 2, 3), 2, 3), ["book", "book"]);
+  assertEquals(nextGets(waiting(1, 2, 1), 1, 2), [everywhere, everywhere]);
+});
+
+Deno.test("after another record, all come again, also at the next stop", () => {
+  assertEquals(nextGets(waiting(1, 2, 3), 1, 9, 2, 3), [
+    "book",
+    everywhere,
+    everywhere,
+    everywhere,
+  ]);
+  const read = waiting(1, 2, 3).next();
+  read.bring(9, ["book"]);
+  assertEquals(nextGets(read, 9, 1), ["book", everywhere]);
+});
+
+Deno.test("another record for one sink makes only that sink get all again", () => {
+  const read = waiting(3, 4).next();
+  read.bring(1, [], forMail);
+  assertEquals([3, 4].map((n) => read.bring(n)), ["book mail", "book mail"]);
+});
+
+Deno.test("a reset for all sinks leaves only what it has sent since", () => {
+  const forAll = { id: 1, sinks: undefined };
+  for (const isToldFirst of [true, false]) {
+    const read = waiting(2, 3);
+    if (isToldFirst) {
+      read.trail.reset(forAll);
+      assertEquals(nextGets(read, 2, 3), [everywhere, everywhere]);
+    }
+    for (const n of [1, 2]) read.bring(n, ["book"], forAll);
+    if (!isToldFirst) read.trail.reset(forAll);
+    assertEquals(nextGets(read, 1, 2, 3), ["book", "book", everywhere]);
+    read.trail.reset({ id: 2, sinks: undefined });
+    assertEquals(nextGets(read, 1, 2), [everywhere, everywhere]);
+  }
+});
+
+Deno.test("a reset for all sinks ends an inherited trail", () => {
+  const read = waiting(1).next();
+  read.trail.reset({ id: 1, sinks: undefined });
+  assertEquals(read.bring(1), everywhere);
 });
