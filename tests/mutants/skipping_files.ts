@@ -35,10 +35,10 @@ export const subjects: readonly Subject[] = [{
       `tests/${flow}/pipelines`,
       ...tests(`${flow}/acks`, "read_trail receipt_writer receipts"),
       ...tests(flow, "waiting_records moved_branches replay_receipts routing"),
-      ...tests("lib/core/pull", "passed_form"),
+      ...tests("lib/core/pull", "passed_form stored_trail"),
     ],
     tests(flow, "drawn_graphs letters stage_tap"),
-    ...oneByOne(tests("integration/pipelines", "clean_rewinds clean_stops")),
+    ...oneByOne(tests("integration/pipelines", "clean_rewinds")),
   ],
 }, {
   files: [

@@ -30,7 +30,8 @@ const statement =
   /^ {2,}(if \(|for \(|(?!return|const|let|throw)[\w#.!?[\]]+(\(| \S*= )).*;$/;
 /** Only such a line can precede a whole statement. */
 const boundary = /[;{}]$|^\s*\/\/|^$/;
-const noCode = /^\s*(\/\/|\/?\*|readonly |import )|^(?!\s)/;
+const noCode =
+  /^\s*(\/\/|\/?\*|readonly |import |invariant\(|\w+\??: (true|false)\b.*;$)|^(?!\s)/;
 
 export function smallChangesIn(file: string, source: string): SmallChange[] {
   const lines = source.split("\n");

@@ -65,3 +65,42 @@ Deno.test("a record that has started again, and then stays, still skips its conf
   shop.apply("in check split book, in mail:z");
   shop.assertEnd({ book: "a b" });
 });
+
+for (const [text, rest] of [["a", ""], ["ab", "b"]]) {
+  /** No route takes "a". */
+  const unrouted = () => {
+    const shop = new Shop(["book", "mail"], { unrouted: "dead_letter" });
+    shop.apply("in book, in split check mail:b");
+    shop.send(text);
+    return shop;
+  };
+
+  Deno.test(`what no route takes of "${text}" does not become the same dead letter twice`, () => {
+    const shop = unrouted();
+    shop.apply("in enrich book, enrich split check mail:b");
+    shop.assertEnd({ mail: rest });
+    assertEquals(shop.letters.length, 1);
+  });
+
+  Deno.test(`a new route gets what no route took of "${text}"`, () => {
+    const shop = unrouted();
+    shop.apply("in enrich book, enrich split check mail");
+    shop.assertEnd({ mail: [...text].join(" ") });
+  });
+}
+
+Deno.test("a sink that has a record gets it from a further path", () => {
+  const shop = new Shop(["book"]);
+  shop.apply("in mail, in book");
+  shop.send("a");
+  shop.apply("in mail, in mask mail");
+  shop.assertEnd({ mail: "a A" });
+});
+
+Deno.test("a sink that has all parts gets none after an edit, although a condition took other parts", () => {
+  const shop = new Shop(["book"]);
+  shop.apply("in book, in split mail:ab, split audit:c");
+  shop.send("ab c");
+  shop.apply("in mask book, mask split mail:ABC");
+  shop.assertEnd({ mail: "a b C" });
+});

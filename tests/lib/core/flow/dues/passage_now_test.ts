@@ -90,4 +90,56 @@ for (const how of ["stop", "move"] as const) {
     next.send("ab");
     next.assertEnd({ book: "ab", mail: "a b", audit: "" });
   });
+
+  Deno.test(`a join keeps what it has from one path through a second ${how}`, () => {
+    let shop = after("in book, in mask book", "a", ["book A"]);
+    shop.send("a");
+    shop = shop.end(how);
+    shop.send("a");
+    shop.assertEnd({ book: "a A" });
+  });
+
+  Deno.test(`a record that no route takes is one dead letter after each ${how}`, () => {
+    let shop = new Shop(["book"], { isRead: true, unrouted: "dead_letter" });
+    shop.apply("in check book:b, in enrich book");
+    for (let n = 0; n < 3; n++) {
+      shop.send("a");
+      if (n < 2) shop = shop.end(how);
+    }
+    shop.assertEnd({ book: "a" });
+    assertEquals(shop.letters.length, 1);
+  });
+
+  Deno.test(`dedupe forgets a record that becomes a dead letter between one ${how} and the next`, () => {
+    let shop = after("in new book, new mail, in audit", "a", ["book", "audit"]);
+    shop.away = ["audit"];
+    shop.refused = ["book"];
+    shop.send("a");
+    shop = shop.end(how);
+    shop.refused = [];
+    shop.apply("in new book, new mail, in check audit");
+    shop.send("a a");
+    shop.assertEnd({ book: "a" });
+  });
+
+  Deno.test(`an edit after a ${how} repeats nothing at a sink that had the record before it`, () => {
+    const shop = after("in book, in mail", "a", ["book"]);
+    shop.send("a");
+    shop.apply("in check book, check mail");
+    shop.assertEnd({ book: "a", mail: "a" });
+  });
+
+  Deno.test(`a settled record does not enter its pipeline after a ${how}`, () => {
+    const shop = after("in book:a, in mail", "a b", ["book"]);
+    shop.send("a b");
+    assertEquals(shop.flow.report("p0")!.stages.get("in")!.processed, 1);
+    shop.assertEnd({ book: "a", mail: "a b" });
+  });
 }
+
+Deno.test("a trail is empty while no record has anything behind it", () => {
+  const shop = new Shop(["book"], { isRead: true });
+  shop.apply("in new check book");
+  shop.send("a b");
+  assertEquals(shop.trail.passed().prints, []);
+});

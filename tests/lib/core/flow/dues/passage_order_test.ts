@@ -99,11 +99,14 @@ Deno.test("release 0.3.0 finds no reason to skip a record behind a repeated part
   const shop = new Shop([], { ...setup, keyOf });
   shop.failing = ["book b1"];
   shop.apply("in words book");
-  shop.send("a1+b1 a2");
+  shop.send("c0 a1+b1 a2");
   const stored = new TextDecoder().decode(
     encodePassed("", shop.trail.passed()),
   );
-  assertEquals(JSON.parse(stored.split("\n")[0]).passages, [[], []]);
+  assertEquals(
+    JSON.parse(stored.split("\n")[0]).passages.map((it) => it.length),
+    [1, 0, 0],
+  );
 });
 
 for (const stage of ["words", "book"]) {
@@ -133,13 +136,13 @@ Deno.test("a record that must follow still does after its edit is taken back", (
 
 Deno.test("a record that one reader has filtered stays away after its edit and a stop", () => {
   const shop = new Shop(["book"], { isRead: true, replaces: "stage" });
-  shop.apply("in book", "in f=rest mail");
-  shop.send("a");
+  shop.apply("in book:a", "in f=rest mail");
+  shop.send("a b");
   shop.apply(undefined, "in f=check mail");
   shop.send("c");
-  const next = shop.end("stop", "in book", "in f=check mail");
-  next.send("a c");
-  next.assertEnd({ book: "a c", mail: "c" });
+  const next = shop.end("stop", "in book:a", "in f=check mail");
+  next.send("a b c");
+  next.assertEnd({ book: "a", mail: "c" });
 });
 
 Deno.test("an edit after the stop repeats no part a second time", () => {

@@ -38,10 +38,19 @@ for (const [name, [before, after]] of Object.entries(ways)) {
 }
 
 Deno.test("a sink gets the part that it lacks after its branch has moved away and back", () => {
-  const shop = new Shop(["mail b", "book"]);
-  shop.apply("in split mail:ab, in book:c");
+  const shop = new Shop(["mail b", "book", "audit"]);
+  shop.apply("in split mail:ab, in book:c, in audit");
   shop.send("ab");
-  shop.apply("in split:c mail:ab, in book");
-  shop.apply("in split mail:ab, in book:c");
+  shop.apply("in split:c mail:ab, in book, in audit");
+  shop.apply("in split mail:ab, in book:c, in audit");
   shop.assertEnd({ mail: "a b", book: "" });
+});
+
+Deno.test("a sink gets the path that it lacks after that has moved away and back", () => {
+  const shop = new Shop(["mask", "book"]);
+  shop.apply("in mail, in mask mail");
+  shop.send("a");
+  shop.apply("in mail, in check book");
+  shop.apply("in mail, in mask mail");
+  shop.assertEnd({ mail: "a A", book: "" });
 });

@@ -64,3 +64,21 @@ Deno.test("a dead letter does not follow an older record with its key", () => {
   shop.apply("in book, in mail");
   shop.assertEnd({ mail: "a" });
 });
+
+Deno.test("all parts of a confirmed record are offered behind an older record", () => {
+  const shop = new Shop(["book"], { keyOf: (it) => it[1], replaces: "stage" });
+  shop.apply("in book, in words:b mail");
+  shop.send("a1 b1+b2");
+  shop.apply("in book, in words mail");
+  shop.assertEnd({ mail: "b1 b2 a1 b1" });
+});
+
+Deno.test("a confirmed record still follows if it stays at a later edit", () => {
+  const shop = new Shop(["book"], { keyOf: (it) => it[1], replaces: "stage" });
+  shop.apply("in out=book, in check:b mail");
+  shop.send("a1 b1 b2");
+  shop.away = ["book", "check"];
+  shop.apply("in out=book, in check mail");
+  shop.apply("in out=book2, in check mail");
+  shop.assertEnd({ mail: "b1 b2 a1 b1" });
+});
