@@ -19,6 +19,7 @@ import { keyReader, type ReadKey } from "../../dedupe/record_keys.ts";
 import { reachable } from "../../topology/graph.ts";
 import { targetsOf } from "../../topology/route.ts";
 import type { CompiledStage, DedupeSettings } from "../../topology/types.ts";
+import type { Origin } from "../acks/ack_tracker.ts";
 import type { Giver } from "../acks/receipts.ts";
 import type { Watcher } from "../acks/watched_records.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
@@ -93,6 +94,8 @@ class First implements Watcher, RecordClaim {
   rewound: Rewound | undefined;
   /** True if the record owned its key already. */
   isKnown = false;
+  /** Its latest copy that has passed. */
+  resent: Origin | undefined;
   owner: Owner;
   /** True while its record is on the way back to the stage. After the edit, it may never come with this key. */
   isAway = false;
@@ -110,10 +113,10 @@ class First implements Watcher, RecordClaim {
     return this.#isMissed || this.#hasEnded ? undefined : this.owner.giver;
   }
 
-  /** True if a later rewind brings this very record again. */
-  isResentAs(identity: number, { id }: Rewound): boolean {
+  /** True if a reset, a restore or a crash has brought this very record again. Such a copy passes, whatever becomes of this one. */
+  isResentAs(identity: number, rewound: Rewound | undefined): boolean {
     return identity === (this.lasting ?? this.identity) &&
-      id !== this.rewound?.id;
+      (rewound === undefined || rewound.id !== this.rewound?.id);
   }
 
   missed(stage: CompiledStage): void {
@@ -313,7 +316,9 @@ export class DedupeRun {
       this.#owners.hasPassed(digest, rewound, nowMs);
     const first = this.#inFlight.get(digest);
     // The parts of one record share its ack, so they need not wait for each other.
-    const isPart = first?.slot === slot && !first.isAway;
+    const isPart = first?.slot === slot && !first.isAway ||
+      first?.resent?.batch === origin.batch &&
+        first.resent.place === origin.place;
     if (isOther(owner, identity) || isPart || hasPassed) {
       dropped.push(slot);
       return false;
@@ -330,9 +335,10 @@ export class DedupeRun {
       first.isAway = false;
       if (firsts) firsts.set(index, first);
       else first.standing = "passed";
-    } else if (rewound && first.isResentAs(identity, rewound)) {
-      // If it waited for its first copy, newer records would overtake it.
-      this.#owners.notePassed(digest, rewound, nowMs);
+    } else if (first.isResentAs(identity, rewound)) {
+      // If it waited, newer records would overtake it.
+      first.resent = origin;
+      if (rewound) this.#owners.notePassed(digest, rewound, nowMs);
     } else if (
       first.duplicates?.slots.has(slot) ||
       tracker.watched.mayWait(first.slot, slot)

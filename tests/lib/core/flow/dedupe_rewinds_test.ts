@@ -24,7 +24,7 @@ class World extends FlowWorld {
   refuses = false;
   isAway = false;
 
-  constructor() {
+  constructor(source: object = { source: "shop" }) {
     super();
     this.serve("archive", (records) => {
       if (this.isAway) return { error: Code.Unavailable, noAnswer: "unsent" };
@@ -35,7 +35,7 @@ class World extends FlowWorld {
       return writesAll(records);
     });
     const plan = linePlan("p", [
-      { source: "shop" },
+      source,
       { dedupe: { key: "text", within: "1h" } },
       { sink: "archive" },
     ], { buffer: { disk: {} } });
@@ -111,4 +111,13 @@ Deno.test("in a rewind, a copy waits for the record in flight, and takes the pla
   world.refuses = true;
   world.time.pass(600_000);
   assertEquals(world.letters.length, 2);
+});
+
+Deno.test("a record that a connector has sent twice keeps its place before newer ones", () => {
+  const world = new World({ connector: "generate" });
+  world.isAway = true;
+  world.read("a1 a1 a2 b3");
+  world.isAway = false;
+  world.time.pass(600_000);
+  assertEquals(world.arrived(), "a1 a1 b3");
 });
