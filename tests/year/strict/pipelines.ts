@@ -41,6 +41,8 @@ export function pipelineOf(parts: PipelineParts): object {
   });
   const calls = {
     ...ways.includes("lanes") && { parallelism: 4 },
+    // Long orders and their resends must not fill a queue, or a healthy sink would wait for room.
+    queue_records: 100_000,
     // No call times out on a busy machine, and a mended sink is soon called again.
     retry: { attempt_timeout: "10m", max_backoff: "500ms" },
   };
