@@ -26,6 +26,7 @@ import {
   nonePassed as none,
   type PassedRecords,
   type Round,
+  startIn,
   withoutSinks,
   withRound,
 } from "./trail_rounds.ts";
@@ -225,7 +226,7 @@ export class ReadTrail {
   #recognise(batch: InboundBatch): InboundBatch["passages"] {
     const left = this.#left, chosen = batch.rewound?.sinks;
     const prints = printsOf(batch.view.serialized(), batch.count);
-    const from = this.#next ?? startIn(left, prints[0]!);
+    const from = this.#next ?? startIn(left.prints, prints);
     const other = from < 0
       ? 0
       : prints.findIndex((print, at) => print !== left.prints[from + at]);
@@ -285,12 +286,6 @@ export class ReadTrail {
 function canJoin(first: Stretch, second: Stretch): boolean {
   return !first.batch && !second.batch && first.round === second.round &&
     first.chosen?.join() === second.chosen?.join();
-}
-
-/** The index of the first record of a read, or -1 if nothing may be skipped. */
-function startIn({ prints }: PassedRecords, first: number): number {
-  const at = prints.indexOf(first);
-  return at === prints.lastIndexOf(first) ? at : -1;
 }
 
 function hasMirror({ stages }: CompiledPipeline): boolean {

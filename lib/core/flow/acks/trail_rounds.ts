@@ -81,14 +81,34 @@ function overlapOf(
   round: readonly number[],
 ): Overlap | undefined {
   const known = new Set(earlier);
-  const first = round.findIndex((print) => known.has(print));
   // The round has not reached the earlier records.
-  if (first < 0) return { start: 0, end: 0, shift: 0 };
-  const start = earlier.indexOf(round[first]!), shift = start - first;
-  const end = Math.min(earlier.length, round.length + shift);
-  const isSame = earlier.slice(start, end)
-    .every((print, at) => print === round[first + at]);
-  return isSame && (start === 0 || first === 0)
-    ? { start, end, shift }
-    : undefined;
+  if (!round.some((print) => known.has(print))) {
+    return { start: 0, end: 0, shift: 0 };
+  }
+  const shifts = [
+    ...placesOf(round, earlier),
+    ...placesOf(earlier, round).filter((at) => at > 0).map((at) => -at),
+  ];
+  if (shifts.length !== 1) return undefined;
+  const shift = shifts[0]!,
+    end = Math.min(earlier.length, round.length + shift);
+  return { start: Math.max(0, shift), end, shift };
+}
+
+/** The index in a trail of the first record of a read, or -1 if nothing may be skipped. `read` is its first batch. */
+export function startIn(
+  trail: readonly number[],
+  read: readonly number[],
+): number {
+  const at = trail.indexOf(read[0]!);
+  if (at === trail.lastIndexOf(read[0]!)) return at;
+  const places = placesOf(read, trail);
+  return places.length === 1 ? places[0]! : -1;
+}
+
+/** The first two indexes in `all` from which it agrees with `part`, until one of them ends. A record that was sent again has its print twice. */
+function placesOf(part: readonly number[], all: readonly number[]): number[] {
+  const agreesFrom = (start: number) =>
+    part.every((print, at) => print === (all[start + at] ?? print));
+  return all.keys().filter(agreesFrom).take(2).toArray();
 }

@@ -5,6 +5,7 @@ import {
   type Rewound,
 } from "../../../../../lib/core/flow/acks/inbound_batch.ts";
 import { ReadTrail } from "../../../../../lib/core/flow/acks/read_trail.ts";
+import { startIn } from "../../../../../lib/core/flow/acks/trail_rounds.ts";
 import { duesOfPassage } from "../../../../../lib/core/flow/dues/passage_dues.ts";
 import {
   passageNow,
@@ -126,11 +127,11 @@ Deno.test("a reset that follows the stop counts for the inherited records", () =
   assertEquals(sent(read), ["mail", "mail", "book mail", "mail", "mail"]);
 });
 
-Deno.test("nothing is skipped if a reset brings the records in another order", () => {
+Deno.test("no record is skipped that a reset has brought in another order", () => {
   const everywhere = all.join(" ");
   assertEquals(
     sent(afterReset([1, 2, 4, 3]).next()),
-    ["mail", "mail", everywhere, everywhere, everywhere],
+    ["", "", everywhere, everywhere, everywhere],
   );
 });
 
@@ -238,4 +239,27 @@ Deno.test("a reset for all sinks ends an inherited trail", () => {
   const read = waiting(1).next();
   read.trail.reset({ id: 1, sinks: undefined });
   assertEquals(read.bring(1), everywhere);
+});
+
+Deno.test("a reset for one sink finds its place among records that were sent twice", () => {
+  const read = waiting(2, 3);
+  read.trail.reset(forMail);
+  for (const n of [1, 2, 2, 3]) read.bring(n, [], forMail);
+  const next = read.next();
+  assertEquals(
+    [1, 2, 2, 3].map((n, at) =>
+      next.bring(n, [], at < 2 ? forMail : undefined)
+    ),
+    ["", "", "book", "book"],
+  );
+});
+
+Deno.test("the later records of a batch tell at which of two equal ones a read begins", () => {
+  const trail = [1, 2, 1, 3];
+  assertEquals(
+    [[1, 2], [1, 3, 4], [1], [1, 4], [2, 4], [4]].map((it) =>
+      startIn(trail, it)
+    ),
+    [0, 2, -1, -1, 1, -1],
+  );
 });
