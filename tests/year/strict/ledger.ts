@@ -112,7 +112,11 @@ export class Ledger {
     this.#keyOrder.arrived(order, row, tally);
     if (!this.#has("replace")) return;
     // The newer orders of the key may come again, so that the newest value wins.
-    for (const newer of this.orders.slice(row.n)) {
+    // So may the older ones that a reset or their producer has sent behind it.
+    for (const newer of this.orders) {
+      const isResent = newer.settledAtMs === undefined &&
+        (this.#isRewinding || newer.sends > 1);
+      if (newer === order || newer.row.n < row.n && !isResent) continue;
       if (newer.row.key !== row.key && !lacksKeys(this.#features)) continue;
       for (const it of newer.tallies) {
         if (it.sink !== sink || it.got === 0) continue;

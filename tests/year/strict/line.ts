@@ -360,6 +360,8 @@ export class Line {
         orders,
         AbortSignal.timeout(callerTimeoutMs),
       );
+      // A buffer acks at once, so its ack can cross the timeout.
+      if (this.plan.ways.includes("buffer")) this.ledger.cutPushes();
     }
     await this.#place.time.pass(quietMs);
     gate.resolve();
