@@ -80,8 +80,9 @@ const runs = { isPaused: false };
 export const isPushed = reads("events", "keyed", "calls", "log", "numbers");
 /** True if the router reads the source from a stored position. */
 export const isRead = reads("pulled", "polled", "file");
-/** True if only the JSON has the key. For the router, all records of a partition then have the same one. */
-export const lacksKeys = reads("file", "webhook");
+/** True if only the JSON has the key, also behind a function that drops it. For the router, all records of a partition then have the same one. */
+export const lacksKeys = (it: Features) =>
+  reads("file", "webhook")(it) || it.ways.includes("sort");
 export const isSplit = (it: Features) => splitsOf(it) > 0;
 /** True if the producer chooses the idempotency keys, so that it can leave and come back. */
 export const hasOwnKeys = reads("keyed", "calls", "webhook");
