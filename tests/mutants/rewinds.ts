@@ -45,8 +45,8 @@ export const rewindMutants: readonly Mutant[] = [{
   ...onDisk,
   edits: [{
     file: "lib/core/flow/stages/dedupe_run.ts",
-    from: "if (first.lasting === undefined) return;",
-    to: "if (first.lasting !== undefined) return;",
+    from: "return this.lasting !== undefined &&",
+    to: "return this.lasting === undefined &&",
   }],
 }, {
   name: "rewind's dedupe stage drops what had passed a blocked record",

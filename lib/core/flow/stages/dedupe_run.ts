@@ -94,7 +94,7 @@ class First implements Watcher, RecordClaim {
   rewound: Rewound | undefined;
   /** True if the record owned its key already. */
   isKnown = false;
-  /** Its latest copy that has passed. */
+  /** The latest record that it has let pass. */
   resent: Origin | undefined;
   owner: Owner;
   /** True while its record is on the way back to the stage. After the edit, it may never come with this key. */
@@ -113,10 +113,23 @@ class First implements Watcher, RecordClaim {
     return this.#isMissed || this.#hasEnded ? undefined : this.owner.giver;
   }
 
-  /** True if a reset, a restore or a crash has brought this very record again. Such a copy passes, whatever becomes of this one. */
-  isResentAs(identity: number, rewound: Rewound | undefined): boolean {
-    return identity === (this.lasting ?? this.identity) &&
-      (rewound === undefined || rewound.id !== this.rewound?.id);
+  /** A settled record adds no key. A rewind passes hours in seconds, and new records for the other sinks would count as duplicates. */
+  get learns(): boolean {
+    return !this.rewound || this.rewound.isUnsettled === true;
+  }
+
+  /** True if its duplicates can match the owner of its key, so that a rewind must note which keys have passed. */
+  get needsNote(): boolean {
+    return this.lasting !== undefined && (this.learns || this.isKnown);
+  }
+
+  /** True if a record with its key passes whatever becomes of this one, as its own copy does after a reset or a crash. */
+  letsPass(identity: number, rewound: Rewound | undefined): boolean {
+    if (rewound && rewound.id === this.rewound?.id && this.needsNote) {
+      return false;
+    }
+    return identity === (this.lasting ?? this.identity) ||
+      rewound !== undefined && !this.learns;
   }
 
   missed(stage: CompiledStage): void {
@@ -335,10 +348,12 @@ export class DedupeRun {
       first.isAway = false;
       if (firsts) firsts.set(index, first);
       else first.standing = "passed";
-    } else if (first.isResentAs(identity, rewound)) {
+    } else if (first.letsPass(identity, rewound)) {
       // If it waited, newer records would overtake it.
       first.resent = origin;
-      if (rewound) this.#owners.notePassed(digest, rewound, nowMs);
+      if (rewound && first.needsNote) {
+        this.#owners.notePassed(digest, rewound, nowMs);
+      }
     } else if (
       first.duplicates?.slots.has(slot) ||
       tracker.watched.mayWait(first.slot, slot)
@@ -366,14 +381,10 @@ export class DedupeRun {
     this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
   }
 
-  /** A settled record adds no key. A rewind passes hours in seconds, and new records for the other sinks would count as duplicates. */
   #arrived(first: First): void {
     const { digest, identity, lasting = identity, rewound } = first;
-    const learns = !rewound || rewound.isUnsettled;
-    if (learns) this.#remember(digest, lasting, 0);
-    if (!rewound || !learns && !first.isKnown) return;
-    // Otherwise no other record matches the owner.
-    if (first.lasting === undefined) return;
+    if (first.learns) this.#remember(digest, lasting, 0);
+    if (!rewound || !first.needsNote) return;
     this.#owners.notePassed(digest, rewound, this.#clock.nowMs());
   }
 

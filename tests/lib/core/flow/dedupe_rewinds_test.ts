@@ -121,3 +121,16 @@ Deno.test("a record that a connector has sent twice keeps its place before newer
   world.time.pass(600_000);
   assertEquals(world.arrived(), "a1 a1 b3");
 });
+
+for (const source of [{ connector: "generate" }, { source: "shop" }]) {
+  Deno.test(`a rewind keeps the order of all that passes: ${Object.keys(source)}`, () => {
+    const world = new World(source);
+    world.read("b2");
+    world.isAway = true;
+    world.read("a1 a3 b2 b2 c4", rewind(1));
+    world.isAway = false;
+    world.time.pass(600_000);
+    const copies = "source" in source ? "b2" : "b2 b2";
+    assertEquals(world.arrived(), `a1 a3 ${copies} c4`);
+  });
+}
