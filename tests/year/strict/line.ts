@@ -382,6 +382,11 @@ export class Line {
       "Records get no ack",
       () => ledger.orders.flatMap((it) => it.isAcked ? [] : `${it.row.n}`),
     );
+    // A rewind can also bring orders that no sink must get. They hold the cursor back if the trouble begins too early.
+    for (let arrivals; arrivals !== ledger.arrivals;) {
+      arrivals = ledger.arrivals;
+      await this.#place.time.pass(quietMs);
+    }
   }
 
   async #await(fault: string, lacking: () => string[]): Promise<void> {
