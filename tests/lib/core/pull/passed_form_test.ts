@@ -36,3 +36,8 @@ Deno.test("encodePassed() keeps the first records that fit into a checkpoint", (
     assertEquals(kept.passages.at(-1), passages[length - 1]);
   }
 });
+
+Deno.test("encodePassed() stores no note of a passage that does not fit", () => {
+  const passages = [new Set([`mail 0123456789ab way ${"a".repeat(200_000)}`])];
+  assert(encodePassed("", { prints: [1], passages }).length < 100);
+});

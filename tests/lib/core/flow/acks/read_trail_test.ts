@@ -263,3 +263,10 @@ Deno.test("the later records of a batch tell at which of two equal ones a read b
     [0, 2, -1, -1, 1, -1],
   );
 });
+
+Deno.test("a settled record of a reset is not taken for one from before it", () => {
+  const read = waiting(3);
+  read.bring(4);
+  read.bring(1, [], { id: 1, sinks: undefined });
+  assertEquals(nextGets(read, 1, 2), ["", everywhere]);
+});
