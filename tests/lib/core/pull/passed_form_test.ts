@@ -38,6 +38,8 @@ Deno.test("encodePassed() keeps the first records that fit into a checkpoint", (
 });
 
 Deno.test("encodePassed() stores no note of a passage that does not fit", () => {
-  const passages = [new Set([`mail 0123456789ab way ${"a".repeat(200_000)}`])];
-  assert(encodePassed("", { prints: [1], passages }).length < 100);
+  for (const text of ["way 0123456789ab", "part all"]) {
+    const passages = [new Set([`${"a".repeat(200_000)} 0123456789ab ${text}`])];
+    assert(encodePassed("", { prints: [1], passages }).length < 100);
+  }
 });
