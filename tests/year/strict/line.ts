@@ -383,7 +383,7 @@ export class Line {
       () => ledger.orders.flatMap((it) => it.isAcked ? [] : `${it.row.n}`),
     );
     // A rewind can also bring orders that no sink must get. They hold the cursor back if the trouble begins too early.
-    for (let arrivals; arrivals !== ledger.arrivals;) {
+    for (let arrivals = -1; arrivals !== ledger.arrivals;) {
       arrivals = ledger.arrivals;
       await this.#place.time.pass(quietMs);
     }
