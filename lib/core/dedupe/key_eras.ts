@@ -64,7 +64,7 @@ export class SeenKeys {
     return inEra(key, this.#own);
   }
 
-  /** The owner of a key in the records' own era, or else in the latest one that counts. Undefined if the key is new. */
+  /** The owner of a key in the records' own era, or else in the latest era that counts. Undefined if the key is new. */
   ownerOf(table: KeyTable, key: Digest, nowMs: number): number | undefined {
     const owner = table.ownerOf(this.digestOf(key), nowMs);
     if (owner !== undefined) return owner;

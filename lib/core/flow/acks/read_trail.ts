@@ -156,7 +156,7 @@ export class ReadTrail {
     for (const stretch of stretches) stretch.isCut = true;
   }
 
-  /** Those that the next read brings again. */
+  /** The stretches that the next read brings again. */
   get #present(): Stretch[] {
     return this.#stretches.filter(({ round = 0 }) => round >= this.#wholeRound);
   }

@@ -127,7 +127,7 @@ export function saidOf(passage: Passage | undefined, place: StagePlace): Said {
   };
 }
 
-/** The stages that a record can owe something: the last ones, and those that remember its key. */
+/** A record can owe something to the last stages of a pipeline, and to its dedupe stages. */
 export function goalsIn(pipeline: CompiledPipeline): StagePlace[] {
   const next = nextStages(pipeline);
   return placesIn(pipeline)

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Decides for the records of a read whether a sink that has one of them may need it again. It may, if an older record
- * can land behind it: one whose parts all come again, or one that takes a changed way to the sink.
+ * can land behind it. That happens if all parts of the older record come again, or if its way to the sink has changed.
  */
 import { mayReplace, type StagePlace } from "../../topology/places.ts";
 import {

@@ -25,7 +25,7 @@ export interface Version {
 
 export interface Versions {
   readonly all: Iterable<Version>;
-  /** Those that accept the records of the batch's source now. */
+  /** The versions that accept the records of the batch's source now. */
   readersOf(batch: InboundBatch): readonly Version[];
 }
 

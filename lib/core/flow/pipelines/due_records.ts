@@ -61,8 +61,8 @@ function offered(buffer: RecordBuffer, i: number): Offered {
 }
 
 /**
- * Reads the key by which a sink can replace a record. Nobody knows by what a service or a PUT replaces a record without
- * a key, so these can have their partition as their key.
+ * Reads the key by which a sink can replace a record. A service or a PUT may also replace a record without a key, so
+ * the partition of such a record can count as its key.
  */
 function keysAt(sink: StageScope): KeyOf {
   const writer = writerOf(sink);

@@ -1,4 +1,4 @@
-/** Sends the records that have passed a stage to the next stages, except to those that their dues close. */
+/** Sends the records that have passed a stage to the next stages, unless their dues close the edge. */
 import { type Routed, targetsOf } from "../../topology/route.ts";
 import { Mark } from "../acks/receipts.ts";
 import { firstPositions } from "../calls/lane_batch.ts";

@@ -62,7 +62,7 @@ export class Station implements StagePlace {
     return dues.values().some((it) => ids.some((id) => it?.closed.has(id)));
   }
 
-  /** Where a record is in the old version. One that has not begun counts as being at its next stages. */
+  /** Where a record is in the old version. A record that has not begun counts as being at its next stages. */
   branchesOf(slot: number): Branch[] {
     const { pipeline } = this, dues = this.run.dues.of(slot);
     const stages = this.isHeld
